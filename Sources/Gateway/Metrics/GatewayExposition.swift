@@ -42,7 +42,7 @@ enum GatewayExposition {
     private static func write(_ problems: [Diagnosis.Problem], _ out: inout PrometheusText) {
         let name = "stormo_cluster_problems"
         out.begin(name, .gauge, "Problems of the cluster that need action, by kind, as stormo doctor finds them.")
-        for kind in Diagnosis.Problem.Kind.allCases {
+        for kind in Diagnosis.Problem.Kind.allCases where kind != .applicationStopped {
             out.sample(
                 name, [("kind", kind.rawValue), ("severity", kind.severity.rawValue)],
                 problems.count { $0.kind == kind })

@@ -45,6 +45,8 @@ package struct Problem: Encodable, Sendable, Hashable {
         case mergesBehind = "merges_behind"
         case deadSpace = "dead_space"
         case conversionNeedsSpace = "conversion_needs_space"
+        /// Only `stormo doctor` looks for it.
+        case applicationStopped = "application_stopped"
 
         /// How bad it is.
         package var severity: Severity {

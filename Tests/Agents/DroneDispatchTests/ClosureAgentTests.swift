@@ -51,6 +51,19 @@ struct ClosureAgentTests {
         }
     }
 
+    @Test func aFlightEndsAndNoOrderIsTakenWhileTheStoredCityCannotBeUsed() async throws {
+        try await withAgents(speedFactor: 100) { fleet in
+            let flying = try await fleet.createDelivery(demand).delivery.value.id
+            #expect(try await eventually { try await fleet.delivery(flying)?.value.status == .inFlight })
+            let droneID = try #require(try await fleet.delivery(flying)?.value.droneID)
+            #expect(try await eventually { try await fleet.drone(droneID)?.value.altitudeM ?? 0 > 0 })
+            try await cluster.put(FleetNames.zonesConfig, Array("{}".utf8), ttlMs: nil, consistency: .quorum)
+            #expect(await eventually { !cluster.keys(prefix: "application_problem:").isEmpty })
+            #expect(try await eventually { try await fleet.delivery(flying)?.value.status == .delivered })
+            await #expect(throws: FleetStoreError.self) { try await fleet.createDelivery(demand) }
+        }
+    }
+
     @Test func aParcelInFlightWaitsAndArrivesWhenTheAreaIsReopened() async throws {
         try await withAgents(speedFactor: 100) { fleet in
             let id = try await fleet.createDelivery(demand).delivery.value.id

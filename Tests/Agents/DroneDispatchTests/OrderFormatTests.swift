@@ -31,6 +31,17 @@ import Wire
         try file.orders(over: .rome, rules: FleetSettings(), weights: .marketplace, seed: 1, nowMs: Self.nowMs)
     }
 
+    @Test func `a flag gives the weight that a file lacks`() throws {
+        let error = #expect(throws: (any Error).self) { try file("note", rows: ["a"]) }
+        #expect(error.map { "\($0)" }?.contains("one weight in kg with --weight") == true)
+        #expect(try imported(file("note", rows: ["a"], [.weight: "0.7"])).orders.map(\.demand.weightKg) == [0.7])
+        let mixed = try file("weight_g,note", rows: ["250,a", ",b"], [.weight: "0.7"])
+        #expect(try imported(mixed).orders.map(\.demand.weightKg) == [0.25, 0.7])
+        for bad in ["0", "nan", "500", "1kg"] {
+            #expect(throws: (any Error).self) { try OrderFileOptions([.weight: bad]) }
+        }
+    }
+
     @Test(arguments: [
         "order_id,created_at,\(header),weight\nA,2026-03-18T09:05:00Z,\(places),0.5\nB,2026-03-18T09:06:00Z,\(places),1.25",
         """

@@ -31,6 +31,15 @@ struct StoredCityTests {
         "shapes":[{"radius":300,"rings":[[7.69,45.09]]}]}],"version":2,"zones":[]}
         """
 
+    /// An area from 900 m above sea level covers the only charge point.
+    static let withElevation = """
+        {"areas":[{"id":"tma","lower":{"metres":900,"reference":"AMSL"},"name":"TMA",\
+        "shapes":[{"radius":900,"rings":[[7.61,45.01]]}]}],\
+        "bounds":{"max_lat":45.1,"max_lon":7.7,"min_lat":45,"min_lon":7.6},\
+        "charge_points":[{"id":"a","position":{"lat":45.01,"lon":7.61}}],\
+        "closures":[],"ground_elevation":300,"version":2,"zones":[]}
+        """
+
     func city(_ json: String) throws -> City {
         try StoredCity.decode(Array(json.utf8), at: FleetNames.zonesConfig).city(atMs: 3_000)
     }
@@ -50,7 +59,7 @@ struct StoredCityTests {
         return City.rome.with(areas: areas, atMs: 0)
     }
 
-    @Test(arguments: [released, version2]) func aDocumentIsWrittenBackAsItWasRead(json: String) throws {
+    @Test(arguments: [released, version2, withElevation]) func aDocumentIsWrittenBackAsItWasRead(json: String) throws {
         #expect(String(decoding: StoredJSON.encode(StoredCity(try city(json))), as: UTF8.self) == json)
     }
 
@@ -114,11 +123,25 @@ struct StoredCityTests {
         #expect(try await reader.zones() == .rome)
         try await writer.change(city: rome(withAreas: 60, name: "a"))
         _ = try await cluster.delete(Key(cluster.keys(prefix: FleetNames.cityPartPrefix)[0]), if: .none)
-        #expect(try await reader.zones() == .rome)
+        await #expect(throws: FleetStoreError.self) { try await reader.zones() }
         let starting = memoryStore(cluster, clock: clock)
         await #expect(throws: FleetStoreError.self) { try await starting.zones() }
         try await starting.change(city: .rome)
         #expect(try await starting.zones() == .rome)
+        #expect(try await reader.zones() == .rome)
+    }
+
+    @Test func everyProcessJudgesACityByTheElevationThatIsStoredWithIt() async throws {
+        let town = try city(Self.withElevation)
+        try await memoryStore(cluster, clock: clock).change(city: town)
+        let center = GeoPoint(latitude: 45.08, longitude: 7.68)
+        _ = try await memoryStore(cluster, clock: clock).close(
+            .circle(center: center, radiusM: 99), name: "x", end: .after(9_000))
+        #expect(try await memoryStore(cluster, clock: clock).zones().openChargePoints == town.chargePoints)
+        let document = try StoredCity.decode(try await stored(), at: FleetNames.zonesConfig)
+        #expect(
+            try document.city(rules: AirspaceRules(highestGroundM: 10), atMs: 0).airspace.rules.highestGroundM == 300)
+        #expect(throws: DocumentError.self) { try document.city(rules: AirspaceRules(highestGroundM: 880), atMs: 0) }
     }
 
     @Test func onlyALargeAirspaceIsSimplifiedForMaps() {

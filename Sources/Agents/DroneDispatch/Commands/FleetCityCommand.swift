@@ -95,6 +95,10 @@ struct FleetCityCommand: AsyncParsableCommand {
         // A city's file also replaces a stored city that is damaged.
         let stored = read.contains(where: \.isCity) ? try? await fleet.publishedCity() : try await fleet.publishedCity()
         let base = replace && !read.contains(where: \.isCity) ? stored?.with(areas: [], atMs: options.nowMs) : stored
+        var options = options
+        if options.rules.highestGroundM == nil, !read.contains(where: \.isCity) {
+            options.rules.highestGroundM = stored?.airspace.rules.highestGroundM
+        }
         let result = try CityImport(read, stored: base, options: options)
         let opened = stored.map(result.areasOpened)?.count ?? 0
         var notes = opened == 0 ? [] : ["\(opened) stored no-fly areas are not in these files, and are removed by them"]

@@ -30,7 +30,7 @@ struct FleetRouteCommand: AsyncParsableCommand {
                 try await FleetSession(flags, rules: rules).run { try await $0.zones() }
             }
         let atMs = at?.milliseconds ?? Int64(SystemClock.wallMs)
-        let found = RouteDocument(in: city.with(rules: rules.airspace, atMs: atMs), from: from, to: to)
+        let found = RouteDocument(in: city.with(atMs: atMs), from: from, to: to)
         format.print(found, lines: lines(of: found))
         if found.route.isEmpty { throw ExitCode.failure }
     }

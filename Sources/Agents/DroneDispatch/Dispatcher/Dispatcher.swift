@@ -97,6 +97,11 @@ package final class Dispatcher<Cluster: ApplicationCluster>: Service {
             group.addTask { await self.keepLease() }
             group.addTask { await self.findOrders() }
             group.addTask { await self.store.followCity(from: city, self.adopt) }
+            group.addTask {
+                await every(ms: UInt64(self.store.settings.cityRememberedMs / 2)) {
+                    self.feed(.airspace(isKnown: await self.store.airspaceProblem() == nil))
+                }
+            }
             group.addTask { await every(ms: self.configuration.housekeepingMs) { await self.clearEndedClosures() } }
             group.addTask { await every(ms: self.configuration.roundMs) { self.feed(.round) } }
             group.addTask {

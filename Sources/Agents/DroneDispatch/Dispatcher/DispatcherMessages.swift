@@ -7,6 +7,8 @@ extension DispatcherState {
         case leads(token: String?)
         /// The city has changed.
         case city(City)
+        /// Whether every process can use the stored airspace.
+        case airspace(isKnown: Bool)
         /// A drone as it is in the cluster, from an event, a scan or an answer.
         case drone(Versioned<Drone>)
         /// A delivery as it is in the cluster.

@@ -11,6 +11,8 @@ package struct DispatcherState: Sendable {
     /// The fencing token that it decides under; nil while it stands by.
     private var token: String?
     private var view: FleetView
+    /// False while `city` may not be the stored one. No order is assigned then, and no drone takes off.
+    private var isAirspaceKnown = true
 
     // One property for each job. A job reads the view and starts its actions there.
     private var scheduler: DeliveryScheduler
@@ -67,6 +69,8 @@ package struct DispatcherState: Sendable {
             upkeep.recheckRoutes(in: view)
             scheduler.change(city: city)
             supervisor.change(city: city)
+        case .airspace(let isKnown):
+            isAirspaceKnown = isKnown
         case .drone(let drone):
             stepDown = stepDownIfSuperseded(by: drone.value.token)
             let old = view.drone(drone.value.id)?.status
@@ -87,9 +91,9 @@ package struct DispatcherState: Sendable {
             view.finish(output)
             if let id = output.documents.deliveryID { attend(to: id, nowMs: nowMs) }
         case .round:
-            if isLeading { scheduler.runRound(&view, nowMs: nowMs) }
+            if isLeading, isAirspaceKnown { scheduler.runRound(&view, nowMs: nowMs) }
         case .traffic:
-            if isLeading { supervisor.separate(&view, nowMs: nowMs) }
+            if isLeading { supervisor.separate(&view, allowsDepartures: isAirspaceKnown, nowMs: nowMs) }
         case .housekeeping:
             if isLeading { keepHouse(nowMs: nowMs) }
         }
@@ -99,7 +103,7 @@ package struct DispatcherState: Sendable {
     /// Runs each job once. Where two jobs want the same document, the earlier one gets it.
     private mutating func keepHouse(nowMs: Int64) {
         upkeep.checkGround(&view, city: city)
-        scheduler.keepHouse(&view, nowMs: nowMs)
+        if isAirspaceKnown { scheduler.keepHouse(&view, nowMs: nowMs) }
         upkeep.checkDeliveries(&view, city: city, token: token, nowMs: nowMs)
         upkeep.checkDrones(&view, nowMs: nowMs)
         supervisor.updateEstimates(&view, nowMs: nowMs)
@@ -110,7 +114,7 @@ package struct DispatcherState: Sendable {
     private mutating func attend(to id: String, nowMs: Int64) {
         guard isLeading, let delivery = view.unheldDelivery(id) else { return }
         if delivery.value.status == .pending {
-            scheduler.assignAtOnce(delivery, in: &view, nowMs: nowMs)
+            if isAirspaceKnown { scheduler.assignAtOnce(delivery, in: &view, nowMs: nowMs) }
         } else {
             upkeep.follow(id, in: &view, token: token, nowMs: nowMs)
         }

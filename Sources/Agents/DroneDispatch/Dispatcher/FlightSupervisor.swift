@@ -27,8 +27,11 @@ struct FlightSupervisor: Sendable {
     /// Another dispatcher may have cleared flights since these reservations were made.
     mutating func forgetReservations() { control = TrafficControl(settings: settings, city: city) }
 
-    mutating func separate(_ view: inout FleetView, nowMs: Int64) {
-        let clearances = control.decide(view.drones, nowMs: nowMs, searchesMax: searchesMax, isHeld: view.isHeld)
+    mutating func separate(_ view: inout FleetView, allowsDepartures: Bool, nowMs: Int64) {
+        let clearances =
+            allowsDepartures
+            ? control.decide(view.drones, nowMs: nowMs, searchesMax: searchesMax, isHeld: view.isHeld)
+            : control.decideWithoutDepartures(view.drones, nowMs: nowMs, searchesMax: searchesMax, isHeld: view.isHeld)
         let alerts = ProximityWatch.decide(view.drones, settings: settings, city: city, nowMs: nowMs)
         // An alert goes first, because its moment passes, whereas a clearance is decided again.
         for (place, instruction) in alerts + clearances { view.start(.instruct(view.stored(at: place), instruction)) }

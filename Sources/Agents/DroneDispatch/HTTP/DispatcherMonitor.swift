@@ -6,7 +6,7 @@ import Synchronization
 import Telemetry
 import Wire
 
-/// Polls the dispatchers' lock, for the gateway's health, statistics and metrics.
+/// Polls the dispatchers' lock and the airspace's problem, for the gateway's health, statistics and metrics.
 final class DispatcherMonitor<Cluster: ApplicationCluster>: Sendable {
     private static var pollMs: UInt64 { 2_000 }
     /// A standby takes a free lock sooner than this many polls, so a takeover is not reported as a problem.
@@ -16,6 +16,7 @@ final class DispatcherMonitor<Cluster: ApplicationCluster>: Sendable {
         var hasDispatcher: Bool?
         var misses = 0
         var problem: ApplicationProblem?
+        var airspaceProblem: String?
     }
 
     private let fleet: FleetStore<Cluster>
@@ -25,7 +26,12 @@ final class DispatcherMonitor<Cluster: ApplicationCluster>: Sendable {
 
     /// Nil while that is unknown.
     var hasDispatcher: Bool? { state.withLock { $0.hasDispatcher } }
-    var problem: ApplicationProblem? { state.withLock { $0.problem } }
+    var airspaceProblem: String? { state.withLock { $0.airspaceProblem } }
+    /// The airspace comes first, because no dispatcher starts without one.
+    var problem: ApplicationProblem? {
+        airspaceProblem.map { ApplicationProblem(kind: "unusable_airspace", text: $0, isDegrading: true) }
+            ?? state.withLock { $0.problem }
+    }
 
     func write(to text: inout PrometheusText) {
         guard let hasDispatcher else { return }
@@ -38,7 +44,8 @@ final class DispatcherMonitor<Cluster: ApplicationCluster>: Sendable {
 
     func poll() async {
         let old = state.withLock { $0 }
-        let new = (try? await next(after: old)) ?? State()
+        var new = (try? await next(after: old)) ?? State()
+        new.airspaceProblem = await fleet.airspaceProblem()
         state.withLock { $0 = new }
         if let problem = new.problem, problem.isDegrading, old.problem == nil {
             fleet.logger.warning("\(problem.text)")

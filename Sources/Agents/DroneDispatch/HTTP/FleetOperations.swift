@@ -21,6 +21,9 @@ extension Operation {
                         ])), .required("deliveries", .object([.required("by_status", .map(.count))])),
                     .required("backlog", .count, "Deliveries without a drone."), .required("window_ms", .count),
                     .optional("has_dispatcher", .flag, "Whether a dispatcher leads. Absent while that is unknown."),
+                    .optional(
+                        "airspace_problem", .text,
+                        "Why no flight is cleared, while a process cannot use the stored airspace."),
                     .required("deliveries_per_minute", .number, "Over the window, or since the fleet's first order."),
                     .required("assignment_ms", .quantiles, "From the order to its assignment."),
                     .required("delivery_ms", .quantiles, "From the order to the drop-off."),

@@ -54,6 +54,7 @@ struct FleetRoutes {
             }
             $0.member("backlog", deliveries.byStatus.first { $0.status == .pending }?.count ?? 0)
             if let leads = dispatcher.hasDispatcher { $0.member("has_dispatcher", leads) }
+            if let problem = dispatcher.airspaceProblem { $0.member("airspace_problem", problem) }
             $0.member("window_ms", ServiceLevels.windowMs)
             $0.member("deliveries_per_minute", deliveries.deliveriesPerMinute)
             $0.quantiles("assignment_ms", deliveries.assignment)

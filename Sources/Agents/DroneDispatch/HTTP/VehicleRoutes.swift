@@ -93,7 +93,7 @@ struct VehicleRoutes {
 
     private func report(_ call: Call) async throws -> Response {
         let id = try Self.id(call)
-        let bounds = try await fleet.recentZones().bounds.widened(byM: Self.outsideMaxM)
+        let bounds = try await fleet.cityOfFlights().bounds.widened(byM: Self.outsideMaxM)
         let elements: [JSONValue]
         if case .array(let array) = call.json { elements = array } else { elements = [call.json] }
         guard (1...Self.reportsMax).contains(elements.count) else {
@@ -121,7 +121,7 @@ struct VehicleRoutes {
             id, deliveryID: body["delivery_id"].text, body["event"].word(MissionEvent.self),
             reason: body.given("reason")?.text)
         // The dispatcher usually clears the next flight at once, so the vehicle need not be told to hold first.
-        let city = try await fleet.recentZones()
+        let city = try await fleet.cityOfFlights()
         for _ in 0..<Self.clearancePausesMax
         where Itinerary(of: drone.value, in: city, nowMs: fleet.nowMs()).lacksClearance {
             try await Task.sleep(for: .milliseconds(Self.pauseMs))
@@ -132,7 +132,7 @@ struct VehicleRoutes {
 
     /// The mission as JSON; nil when there is none.
     private func document(_ drone: Drone) async throws -> [UInt8]? {
-        MissionDocument(drone, city: try await fleet.recentZones(), rules: fleet.rules, nowMs: fleet.nowMs()).map {
+        MissionDocument(drone, city: try await fleet.cityOfFlights(), rules: fleet.rules, nowMs: fleet.nowMs()).map {
             StoredJSON.encode($0)
         }
     }
@@ -182,7 +182,7 @@ struct VehicleRoutes {
     private func missions(_ call: Call) async throws -> Response {
         let id = try Self.id(call)
         guard try await fleet.drone(id) != nil else { throw Self.noDrone(id) }
-        let city = try await fleet.recentZones()
+        let city = try await fleet.cityOfFlights()
         let fleet = fleet
         let last = Mutex(WatchStream.mark(in: call))
         return try await WatchStream(gateway, prefix: FleetNames.drone(id).bytes) { change in

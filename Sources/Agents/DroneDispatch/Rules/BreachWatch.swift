@@ -111,7 +111,7 @@ struct BreachWatch: Sendable {
         guard area.validity.isActive(atMs: atMs) else { return false }
         return altitudeM <= 0
             ? city.airspace.rules.effect(of: area.band) != .none
-            : area.band.contains(altitudeM: altitudeM, highestGroundM: settings.highestGroundM)
+            : area.band.contains(altitudeM: altitudeM, highestGroundM: city.airspace.rules.highestGroundM)
     }
 
     /// A place at which the straight line meets the area, at the height and the time that the vehicle would have had there.

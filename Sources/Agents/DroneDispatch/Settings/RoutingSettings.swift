@@ -16,7 +16,7 @@ enum RoutingSettings {
     )
     private static let groundElevation = Setting.number(
         .fleet, "ground-elevation", default: nil, in: -500...9_000, unit: "m",
-        "Elevation of the city's highest ground above sea level. Default: unknown, so a no-fly area whose lower limit "
+        "Elevation of the city's highest ground above sea level. It is stored with the city, and the higher of the two counts. Default: unknown, so a no-fly area whose lower limit "
             + "is given above sea level is closed down to the ground.")
     private static let areaLead = Setting.duration(
         .fleet, "area-lead", default: "5m", in: 0...3_600_000,

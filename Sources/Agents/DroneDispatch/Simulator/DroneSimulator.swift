@@ -154,6 +154,7 @@ package final class DroneSimulator<Cluster: ApplicationCluster>: Service {
         let (now, wallMs) = (monotonicMs(), store.nowMs())
         // Read after the clock: no drone flies into an area that was closed before the moment to which it is moved.
         if let city = await store.refreshCity() { state.withLock { $0?.change(city: city) } }
+        if part == 0 { await store.airspaceProblem(reportsOnly: true) }
         dropExpiredShares()
         let moves = state.withLock { $0?.moves(nowMs: now, wallMs: wallMs, part: part, of: parts) ?? [] }
         if part == 0 { counters.add(.ticks) }

@@ -20,6 +20,7 @@ final class CityCache: Sendable {
         /// When the latest load may be repeated, if it has failed.
         var retryAtMs: Int64?
         var checkedAtMs: Int64?
+        var doubt: FleetStoreError?
         var wind = Wind()
         var parts: (parts: StoredCity.Parts, areas: [NoFlyArea])?
     }
@@ -34,6 +35,12 @@ final class CityCache: Sendable {
 
     /// The latest version that was seen.
     var version: Ballot? { state.withLock { $0.latest?.version } }
+
+    /// Why the latest good version may not be the stored one; nil again as soon as a read finds that it is.
+    var doubt: FleetStoreError? {
+        get { state.withLock { $0.doubt } }
+        set { state.withLock { $0.doubt = newValue } }
+    }
 
     /// The latest parts that were read or written, with their areas.
     var parts: (parts: StoredCity.Parts, areas: [NoFlyArea])? {
@@ -73,7 +80,7 @@ final class CityCache: Sendable {
             if let latest = state.latest {
                 let isOutdated = version < latest.version && latest.version != seenBefore
                 if isOutdated || (version == latest.version && nowMs < state.retryAtMs ?? .max) {
-                    if state.good?.version == latest.version { state.checkedAtMs = nowMs }
+                    if state.good?.version == latest.version { (state.checkedAtMs, state.doubt) = (nowMs, nil) }
                     return latest.load
                 }
             }
@@ -82,10 +89,11 @@ final class CityCache: Sendable {
                 _ = await previous?.value
                 do throws(FleetStoreError) {
                     let entry = try await decode()
-                    self.state.withLock { ($0.good, $0.checkedAtMs, $0.retryAtMs) = (entry, nowMs, nil) }
+                    self.state.withLock { ($0.good, $0.checkedAtMs, $0.retryAtMs, $0.doubt) = (entry, nowMs, nil, nil) }
                     return .success(entry)
                 } catch {
                     let pauseMs = if case .damaged = error { Self.damagedRetryMs } else { Int64(0) }
+                    self.doubt = error
                     self.state.withLock { if $0.latest?.version == version { $0.retryAtMs = nowMs + pauseMs } }
                     return .failure(error)
                 }

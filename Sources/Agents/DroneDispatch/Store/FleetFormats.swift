@@ -14,6 +14,9 @@ extension StoredFormat {
     /// Release 0.3.0 drops these when it rewrites a drone.
     static let verticalRates = fleet("a vehicle's rates of climb and descent", since: .fourthRelease)
 
+    /// Release 0.4.0 ignores it, may find every charge point closed, and then keeps its previous city.
+    static let groundElevation = fleet("an airspace with the elevation of its ground", since: .fifthRelease)
+
     private static func fleet(_ name: String, since feature: ProtocolFeatures = .secondRelease) -> StoredFormat {
         StoredFormat(
             name, feature: feature, roles: [.gateway], agents: ["dispatcher", "drone-sim", "order-gen"])

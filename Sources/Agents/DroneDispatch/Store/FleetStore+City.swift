@@ -19,32 +19,38 @@ extension FleetStore {
         return try await zones()
     }
 
-    /// The stored city. If there is none, the default is stored. If it is damaged, the last good one stays in force.
+    /// The city for the flights under way. They must be followed and must land even if the stored city cannot be used.
+    func cityOfFlights() async throws(FleetStoreError) -> City {
+        do { return try await recentZones() } catch {
+            guard case .damaged = error, let lastCity else { throw error }
+            return lastCity
+        }
+    }
+
+    /// The stored city. If there is none, the default is stored. It throws for one that cannot be used, and never returns an older one.
     package func zones() async throws(FleetStoreError) -> City { try await currentCity().city }
 
     /// The stored city without its closures, or the default. It stores nothing.
     package func publishedCity() async throws(FleetStoreError) -> City {
-        let city = try await loadCity()?.city ?? defaultCity
-        return city.with(areas: city.publishedAreas, rules: rules.airspace, atMs: nowMs())
+        let city = try await loadCity()?.city ?? defaultCity.with(rules: rules.airspace, atMs: nowMs())
+        return city.with(areas: city.publishedAreas, atMs: nowMs())
     }
 
     func currentCity() async throws(FleetStoreError) -> CityCache.Entry {
-        do {
-            if try await loadCity() == nil {
-                try await updateCity { $0 }
-            }
-        } catch {
-            guard case .damaged = error, cityCache.document != nil else { throw error }
-        }
+        if try await loadCity() == nil { try await updateCity { $0 } }
         guard let entry = cityCache.entry(atMs: nowMs()) else { throw .contended(StoredCity.key) }
         return entry
     }
 
-    /// Reads the city again, and returns the last good one if that fails. It never stores the default.
+    /// Reads the city again, and returns the last good one if that fails; see ``airspaceProblem()``. It never stores the default.
     @discardableResult
     func refreshCity() async -> City? {
         async let wind = try? self.wind()
-        _ = try? await loadCity()
+        do { _ = try await loadCity() } catch {
+            if cityCache.document != nil, !cityCache.isFresh(atMs: nowMs(), within: settings.cityTrustedMs) {
+                cityCache.doubt = error
+            }
+        }
         _ = await wind
         return lastCity
     }
@@ -77,22 +83,23 @@ extension FleetStore {
 
     /// Replaces the city, even a damaged one, and keeps the closures.
     package func change(city: City) async throws(FleetStoreError) {
-        try await updateCity(replacingDamaged: true) { present throws(FleetStoreError) in
+        try await updateCity(isPublishing: true, replacingDamaged: true) { present throws(FleetStoreError) in
             try checked(city, withClosuresOf: present)
         }
     }
 
     /// Changes the city by compare-and-set. `change` sees it without the closures, which are kept.
     package func changeCity(_ change: (City) throws(FleetStoreError) -> City) async throws(FleetStoreError) {
-        try await updateCity { present throws(FleetStoreError) in
+        try await updateCity(isPublishing: true) { present throws(FleetStoreError) in
             try checked(change(present.with(areas: present.publishedAreas, atMs: nowMs())), withClosuresOf: present)
         }
     }
 
     private func checked(_ city: City, withClosuresOf present: City) throws(FleetStoreError) -> City {
         if let problem = city.problem { throw .invalid([FieldError(field: "city", detail: problem)]) }
-        let now = nowMs()
-        let next = city.with(areas: city.publishedAreas + present.closures(atMs: now), rules: rules.airspace, atMs: now)
+        var (rules, now) = (rules.airspace, nowMs())
+        rules.highestGroundM = city.airspace.rules.highestGroundM ?? rules.highestGroundM
+        let next = city.with(areas: city.publishedAreas + present.closures(atMs: now), rules: rules, atMs: now)
         if let problem = next.coverageProblem { throw .invalid([FieldError(field: "city", detail: problem)]) }
         return next
     }
@@ -130,17 +137,21 @@ extension FleetStore {
             return CityCache.Entry(version: stored.version, document: document, city: city)
         } catch {
             let error = Self.storeError(error)
-            if case .damaged(let cause) = error, cityCache.document != nil { warn(cause) }
+            if case .damaged = error {
+                logger.error(
+                    "the stored airspace cannot be used, so no flight is cleared", metadata: ["cause": "\(error)"])
+            }
             throw error
         }
     }
 
     /// Stores the city that `change` makes of the present one, which is the default if none is stored. The one compare-and-set of the
     /// document puts all of the change in force.
+    /// - Parameter isPublishing: stores the ground's elevation of that city. Other changes keep the stored one.
     /// - Returns: the city that `change` made.
     @discardableResult
     func updateCity(
-        replacingDamaged: Bool = false, _ change: (City) throws(FleetStoreError) -> City
+        isPublishing: Bool = false, replacingDamaged: Bool = false, _ change: (City) throws(FleetStoreError) -> City
     ) async throws(FleetStoreError) -> City {
         let (outcome, written) = try await documents.change {
             attempt throws(FleetStoreError) -> (city: City, document: StoredCity, previous: StoredCity?) in
@@ -150,10 +161,17 @@ extension FleetStore {
             do throws(FleetStoreError) { present = try await load(stored, seenBefore: seenBefore) } catch {
                 guard case .damaged(let cause) = error, replacingDamaged, !cause.isLaterVersion else { throw error }
             }
-            let city = try change((present?.city ?? defaultCity).with(rules: rules.airspace, atMs: nowMs()))
-            let document = StoredCity(city, parts: try await storeAreas(city.publishedAreas, reusing: present))
+            let city = try change(
+                present?.city.with(atMs: nowMs()) ?? defaultCity.with(rules: rules.airspace, atMs: nowMs()))
+            var document = StoredCity(city, parts: try await storeAreas(city.publishedAreas, reusing: present))
+            if let present, !isPublishing { document.highestGroundM = present.document.highestGroundM }
             guard document != present?.document else { return (city, document, document) }
             if !document.hasReleasedForm, present?.document.hasReleasedForm ?? true { try await require(.airspace) }
+            if isPublishing, document.highestGroundM != nil,
+                city.areas.contains(where: { $0.band.lower?.reference ?? .ground != .ground })
+            {
+                try await require(.groundElevation)
+            }
             let bytes = StoredJSON.encode(document)
             guard bytes.count <= WireLimits.valueBytesMax else {
                 let problem = "its zones, charge points and closures take \(bytes.count >> 10) KiB, at most 1,024"

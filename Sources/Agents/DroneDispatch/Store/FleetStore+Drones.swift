@@ -111,7 +111,7 @@ extension FleetStore {
             problems.append(FieldError(field: "position", detail: "expected lat in -90…90 and lon in -180…180"))
         }
         guard let start = try await drone(id) else { throw .notFound(FleetNames.drone(id).description) }
-        let city = try await recentZones()
+        let city = try await cityOfFlights()
         return try await updateDrone(start) { drone throws(FleetStoreError) in
             var problems = problems
             if patch.status == .busy, drone.status != .busy {

@@ -191,7 +191,7 @@ extension FleetStore {
     }
 
     private func watch() async throws(FleetStoreError) -> VehicleWatch {
-        VehicleWatch(settings: rules, city: try await recentZones())
+        VehicleWatch(settings: rules, city: try await cityOfFlights())
     }
 
     private func vehicle(_ id: String) async throws(FleetStoreError) -> Versioned<Drone> {

@@ -14,6 +14,8 @@ package struct FleetStoreSettings: Sendable, Hashable {
     package var closedDeliveryTtlMs: UInt64? = 7 * 86_400_000
     /// How long the city is taken as it was read, in ms: so soon a change is in force everywhere.
     package var cityRememberedMs: Int64 = 1_000
+    /// How long flights are cleared while the stored city cannot be read, in ms: longer than the failover of a node.
+    package var cityTrustedMs: Int64 = 10_000
     /// The largest JSON of published areas that the city's document holds itself, in bytes. Processes poll that document.
     package var inlineAreasBytesMax = 64 << 10
     /// How long the areas of a replaced city are kept at least, in ms: longer than the history refers to them.
@@ -129,6 +131,7 @@ package final class FleetStore<Cluster: ApplicationCluster>: Sendable {
     /// upgrade it takes no lease from an older agent that can still work.
     func waitUntilReady(pausesMs: ClosedRange<UInt64>, onFailure: () -> Void) async throws -> City {
         try await untilReachable(pausesMs: pausesMs, logger, onFailure: onFailure) {
+            await airspaceProblem(reportsOnly: true)
             let city = try await zones()
             try await cluster.ensureFleetTopics()
             try await cluster.requireTransactions()

@@ -28,11 +28,14 @@ package struct StoredCity: Codable, StoredDocument, Hashable {
     private var areas: [StoredArea]?
     private(set) var parts: Parts?
     private var closures: [StoredArea]?
+    /// See ``AirspaceRules/highestGroundM``. Releases before 0.5.0 ignore it, and so close more.
+    var highestGroundM: Double?
 
     private enum CodingKeys: String, CodingKey {
         case version, bounds, zones, areas, parts, closures
         case chargePoints = "charge_points"
         case noFly = "no_fly"
+        case highestGroundM = "ground_elevation"
     }
 
     /// The document of a city that holds its published areas itself.
@@ -43,6 +46,7 @@ package struct StoredCity: Codable, StoredDocument, Hashable {
         bounds = ZonesConfig.Bounds(city.bounds)
         zones = city.zones.map(ZonesConfig.Area.init)
         chargePoints = city.chargePoints.map(ZonesConfig.Charger.init)
+        highestGroundM = city.airspace.rules.highestGroundM
         let cover = Self.cover(of: city)
         noFly = cover?.map(ZonesConfig.Area.init)
         guard cover?.map({ NoFlyArea($0) }) != city.areas else { return }
@@ -58,11 +62,13 @@ package struct StoredCity: Codable, StoredDocument, Hashable {
     /// Whether processes of release 0.1.0 accept the document.
     var isReadByRelease: Bool { noFly != nil }
 
-    /// The city at a time.
+    /// The city at a time. Of the stored elevation and that of `rules` the higher one counts, because it closes more.
     /// - Parameter partAreas: the areas that were read from ``parts``.
     package func city(
         partAreas: [NoFlyArea]? = nil, rules: AirspaceRules = AirspaceRules(), atMs: Int64
     ) throws(DocumentError) -> City {
+        var rules = rules
+        rules.highestGroundM = [rules.highestGroundM, highestGroundM].compactMap(\.self).max()
         var all: [NoFlyArea]
         if version == nil, let noFly {
             all = try noFly.map { area throws(DocumentError) in NoFlyArea(try area.zone(in: "no_fly")) }

@@ -58,8 +58,9 @@ export function pastStats({ deliveries = {} }, minute) {
     };
 }
 
-/** Shows a banner while `GET /fleet/stats` says that no dispatcher leads. */
-export function showDispatcher({ has_dispatcher: hasDispatcher }) {
+/** Shows a banner while `GET /fleet/stats` says that no flight is cleared. */
+export function showDispatcher({ has_dispatcher: hasDispatcher, airspace_problem: problem }) {
+    if (problem) return report("fleet", "The airspace cannot be used, and the map may be outdated.", `${problem[0].toUpperCase()}${problem.slice(1)}.`);
     if (hasDispatcher !== false) return resolved("fleet");
     report("fleet", "The fleet has no dispatcher.", "No order is assigned and no flight is cleared. Start one with “stormo agent dispatcher”.");
 }

@@ -1,6 +1,7 @@
 import ArgumentParser
 import CommandKit
 import Diagnosis
+import JSON
 import Settings
 import StormoClient
 import Wire
@@ -26,10 +27,23 @@ struct DoctorCommand: AsyncParsableCommand {
                 async let reached = client.fromNodes { client, node throws(ClientError) in
                     try await client.reach(from: node, waitMs: 1_000)
                 }
-                return DoctorReport(try await found, await reached)
+                async let stopped = Self.applicationProblems(client)
+                return DoctorReport(try await found, await reached, applications: await stopped)
             }
         }
         format.print(report, items: report.checks, lines: report.lines)
         if report.severity != .ok { throw ExitCode(report.severity.exitCode) }
+    }
+
+    /// An application that cannot work keeps a key `application_problem:NAME`. The other checks explain a scan that fails.
+    private static func applicationProblems(_ client: StormoClient) async -> [Problem] {
+        struct Report: Decodable { let text, fix: String }
+        var reports: [Report] = []
+        try? await client.forEachPage(prefix: "application_problem:") { items in
+            reports += items.compactMap {
+                try? JSONDocument.decode(Report.self, from: VersionedValue($0.cell)?.value ?? [])
+            }
+        }
+        return reports.map { Problem(.applicationStopped, $0.text, fix: $0.fix) }
     }
 }

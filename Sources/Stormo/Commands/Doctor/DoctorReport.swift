@@ -31,8 +31,8 @@ struct DoctorReport: Encodable, Sendable {
     let severity: Severity
     let checks: [Check]
 
-    init(_ answers: ClusterAnswers, _ reached: [NodeID: Reach]) {
-        let problems = ClusterDiagnosis(answers).problems
+    init(_ answers: ClusterAnswers, _ reached: [NodeID: Reach], applications: [Problem] = []) {
+        let problems = ClusterDiagnosis(answers).problems + applications
         func check(_ name: String, _ kinds: Set<Problem.Kind>, _ finding: Finding) -> Check {
             let found = problems.filter { kinds.contains($0.kind) }
             guard found.isEmpty else {
@@ -89,40 +89,42 @@ struct DoctorReport: Encodable, Sendable {
             validMs.map { Finding.well("the first one expires in \(Text.duration(ms: $0))") }
             ?? (isHeard ? .well("none, nodes go without TLS") : .unknown(""))
         let clockNotes = ClusterTimeHealth(answers).notes
-        checks = [
-            check(
-                "keys", [.noRing, .noQuorum, .cutOff, .unfinishedRestore, .transactionStuck, .scheduledOverdue],
-                .well("every key can be read and written")),
-            check(
-                "nodes", [.nodeDown, .nodeReinstalled, .noAnswer, .recovering, .logConflict],
-                cluster.ring == nil ? withoutRing : .well("\(members.count) of \(members.count) work\(onHosts)")),
-            check(
-                "connections", [.notConnected],
-                silent.isEmpty
-                    ? together(
-                        (members.allSatisfy { cluster.state(of: $0.id) == .alive }
-                            ? "every node reaches every other one" : "those that live reach each other") + slowest)
-                    : .unknown(": others had no answer from \(silent.joined(separator: ", ")) within 1 s")),
-            check("clocks", [.wrongClock], clockNotes.isEmpty ? together("they agree") : .noted(clockNotes)),
-            check("disks", [.readOnly, .diskFull, .outcomeBudget, .slowDisk, .dataDirectoryLost, .damagedData], free),
-            check("storage", [.mergesBehind, .deadSpace, .conversionNeedsSpace], Self.storage(answers)),
-            check(
-                "topics", [.noData, .noPrimary, .notWritable, .underReplicated, .topicsUnknown],
-                .well(
-                    "\(topics.reduce(0) { $0 + $1.partitions.count }) partitions of \(topics.count) topics are replicated"
-                )
-            ),
-            check(
-                "queues", [.queueWithoutTopic, .queueLosesRecords, .queueNearRetention],
-                cluster.ring == nil ? withoutRing : Self.queues(answers)),
-            check("latency", [.nodePaused, .inSyncFlapping, .slowRequests, .writesSlowed], Self.latency(answers)),
-            check("redundancy", [.sharedHost], Self.redundancy(answers) ?? withoutRing),
-            check("certificates", [.certificateExpires, .certificateExpired, .credentialsUnusable], certificates),
-            check(
-                "versions", [.differentVersions],
-                versions.isEmpty ? .unknown("") : together(versions.joined(separator: ", ") + " on all nodes")),
-            check("settings", [.differentSettings, .ignoredZone], together("those that must agree do")),
-        ]
+        checks =
+            [
+                check(
+                    "keys", [.noRing, .noQuorum, .cutOff, .unfinishedRestore, .transactionStuck, .scheduledOverdue],
+                    .well("every key can be read and written")),
+                check(
+                    "nodes", [.nodeDown, .nodeReinstalled, .noAnswer, .recovering, .logConflict],
+                    cluster.ring == nil ? withoutRing : .well("\(members.count) of \(members.count) work\(onHosts)")),
+                check(
+                    "connections", [.notConnected],
+                    silent.isEmpty
+                        ? together(
+                            (members.allSatisfy { cluster.state(of: $0.id) == .alive }
+                                ? "every node reaches every other one" : "those that live reach each other") + slowest)
+                        : .unknown(": others had no answer from \(silent.joined(separator: ", ")) within 1 s")),
+                check("clocks", [.wrongClock], clockNotes.isEmpty ? together("they agree") : .noted(clockNotes)),
+                check(
+                    "disks", [.readOnly, .diskFull, .outcomeBudget, .slowDisk, .dataDirectoryLost, .damagedData], free),
+                check("storage", [.mergesBehind, .deadSpace, .conversionNeedsSpace], Self.storage(answers)),
+                check(
+                    "topics", [.noData, .noPrimary, .notWritable, .underReplicated, .topicsUnknown],
+                    .well(
+                        "\(topics.reduce(0) { $0 + $1.partitions.count }) partitions of \(topics.count) topics are replicated"
+                    )
+                ),
+                check(
+                    "queues", [.queueWithoutTopic, .queueLosesRecords, .queueNearRetention],
+                    cluster.ring == nil ? withoutRing : Self.queues(answers)),
+                check("latency", [.nodePaused, .inSyncFlapping, .slowRequests, .writesSlowed], Self.latency(answers)),
+                check("redundancy", [.sharedHost], Self.redundancy(answers) ?? withoutRing),
+                check("certificates", [.certificateExpires, .certificateExpired, .credentialsUnusable], certificates),
+                check(
+                    "versions", [.differentVersions],
+                    versions.isEmpty ? .unknown("") : together(versions.joined(separator: ", ") + " on all nodes")),
+                check("settings", [.differentSettings, .ignoredZone], together("those that must agree do")),
+            ] + (applications.isEmpty ? [] : [check("applications", [.applicationStopped], .well(""))])
         severity = .worst(problems)
     }
 

@@ -30,11 +30,14 @@ struct OrderColumns: Sendable {
         let places: [OrderField] =
             (self[.origin].isEmpty ? [.originLat, .originLon] : [])
             + (self[.destination].isEmpty ? [.destinationLat, .destinationLon] : [])
-        let missing = (places + [.weight]).filter { self[$0].isEmpty }.map(\.rawValue)
+        let missing = (places + (options.weightKg == nil ? [.weight] : [])).filter { self[$0].isEmpty }.map(\.rawValue)
         guard let first = missing.first else { return }
+        let weight =
+            missing.last == OrderField.weight.rawValue
+            ? ", or give all orders one weight in kg with \(options.flag(.weight))" : ""
         throw FileProblem(
             "has no column for \(missing.joined(separator: ", ")) among \(Self.names(table.columns)): name it, as in "
-                + "\(options.flag(.columns)) \(first)=NAME. Places must be coordinates, not addresses")
+                + "\(options.flag(.columns)) \(first)=NAME\(weight). Places must be coordinates, not addresses")
     }
 
     subscript(_ field: OrderField) -> [TableColumn] { chosen[field] ?? [] }

@@ -10,7 +10,7 @@ package struct OrderFileOptions: Sendable {
     /// The flags of `stormo deliveries import`. Those of `order-gen` have the prefix `replay-`.
     package enum Name: String, CaseIterable, Sendable {
         case timeZone = "time-zone"
-        case dates, decimal, sheet, columns, priorities
+        case dates, decimal, sheet, columns, priorities, weight
 
         var help: String {
             switch self {
@@ -22,6 +22,7 @@ package struct OrderFileOptions: Sendable {
                 "Columns of the order file by field, as in weight=Masse:g,time=Day+Hour,latest=none. Fields: "
                     + OrderField.allCases.map(\.rawValue).joined(separator: ", ") + "."
             case .priorities: "The order file's own priorities, as in 1=urgent,2=high,3=normal."
+            case .weight: "Weight in kg of the orders for which the order file gives none."
             }
         }
     }
@@ -31,6 +32,7 @@ package struct OrderFileOptions: Sendable {
     private(set) var dateOrder: DateText.Order?
     private(set) var decimal: NumberText.Marks?
     private(set) var sheet: String?
+    private(set) var weightKg: Double?
     /// The text after `=`: `NAME`, `NAME:UNIT`, `NAME+NAME` or `none`.
     private(set) var columns: [OrderField: String] = [:]
     /// By the cell's text, in the form of `Words.folded`.
@@ -54,6 +56,10 @@ package struct OrderFileOptions: Sendable {
         let orders: [String: DateText.Order] = ["day-first": .dayFirst, "month-first": .monthFirst]
         dateOrder = try parse(.dates, "day-first or month-first") { orders[$0] }
         decimal = try parse(.decimal, "point or comma") { NumberText.Marks(rawValue: $0) }
+        let heaviestKg = FleetSettings().heaviestPayloadKg
+        weightKg = try parse(.weight, "kilograms above 0 and at most \(heaviestKg), as in 0.5") {
+            Double($0).flatMap { $0 > 0 && $0 <= heaviestKg ? $0 : nil }
+        }
         let fields = OrderField.allCases.map(\.rawValue).joined(separator: ", ")
         columns =
             try parse(.columns, "FIELD=COLUMN, separated by commas, with the fields \(fields)") {

@@ -28,10 +28,14 @@ struct OrderTable: Sendable {
 
     /// How the file is read, and what may still be wrong.
     var summary: [String] {
-        let hasOwnUnits = !columns[.weightUnit].isEmpty || columns[.weight][0].unit != nil
+        let hasOwnUnits = !columns[.weightUnit].isEmpty || columns[.weight].first?.unit != nil
         let unit = hasOwnUnits ? "the unit of each row" : weightUnit?.rawValue ?? "kg, since the column names no unit"
         let cut = table.shortLastCell.map { "the file may be truncated: it ends in the short cell \($0.quoted)" }
-        return ["\(table.format), rows: \(table.rowCount), weights in \(unit)"] + columns.summary(of: table)
+        let weights =
+            (columns[.weight].isEmpty ? [] : ["weights in \(unit)"])
+            + (options.weightKg.map { ["\($0) kg for each order without a weight"] } ?? [])
+        return ["\(table.format), rows: \(table.rowCount), \(weights.joined(separator: ", "))"]
+            + columns.summary(of: table)
             + [timeDoubt.map { "times are read as seconds; \($0)" }, cut].compactMap(\.self)
     }
 
@@ -88,6 +92,7 @@ struct OrderTable: Sendable {
     }
 
     private func kilograms(in row: TableRow) throws(FileProblem) -> Double {
+        if let given = options.weightKg, text(.weight, in: row).isEmpty { return given }
         let column = columns[.weight][0]
         let rowUnit = columns[.weightUnit].isEmpty ? weightUnit ?? .kg : WeightUnit(text(.weightUnit, in: row))
         guard let found = column.measurement(in: row), let unit = found.unit.isEmpty ? rowUnit : WeightUnit(found.unit)
@@ -131,7 +136,8 @@ struct OrderTable: Sendable {
 
     /// A column of an unknown name that holds nothing but units of weight. `GR` and `LB` are countries too.
     private var unitDoubt: String? {
-        guard weightUnit == nil, columns[.weightUnit].isEmpty, options.columns[.weightUnit] == nil,
+        guard weightUnit == nil, !columns[.weight].isEmpty, columns[.weightUnit].isEmpty,
+            options.columns[.weightUnit] == nil,
             let column = table.columns.first(where: { $0.filled > 0 && $0.values.allSatisfy { WeightUnit($0) != nil } })
         else { return nil }
         let flag = options.flag(.columns)
@@ -141,7 +147,7 @@ struct OrderTable: Sendable {
 
     /// Weights that may have lost their fraction to the next column in every row.
     private var commaDoubt: String? {
-        table.splitNumber(in: columns[.weight][0]).map {
+        columns[.weight].first.flatMap { table.splitNumber(in: $0) }.map {
             "each row has more commas than the header, so \($0) may be one weight: put the weights in quotes, or give "
                 + "\(options.flag(.decimal)) point"
         }
@@ -149,7 +155,7 @@ struct OrderTable: Sendable {
 
     /// Weights that would be a thousand times too large or too small without being refused in every row.
     private var weightDoubt: String? {
-        let column = columns[.weight][0]
+        guard let column = columns[.weight].first else { return nil }
         let numbers = column.values.compactMap { text in
             NumberText(text)?.value(column.verdict.marks).map { (text, $0) }
         }

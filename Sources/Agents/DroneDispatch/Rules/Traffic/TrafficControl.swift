@@ -102,6 +102,20 @@ package struct TrafficControl: Sendable {
         return decisions + upkeep.prefix(4 * searchesMax)
     }
 
+    /// Like ``decide(_:nowMs:searchesMax:isHeld:)``, but no drone takes off, even without separation. Those in the air are kept
+    /// apart until they land.
+    package mutating func decideWithoutDepartures(
+        _ drones: [Drone], nowMs: Int64, searchesMax: Int, isHeld: (Int) -> Bool = { _ in false }
+    ) -> [Decision] {
+        let cleared = drones.indices.filter {
+            let drone = drones[$0]
+            return !drone.isAirborne && drone.hasErrand && (drone.clearance != nil || !drone.needsClearance)
+        }
+        return cleared.map { ($0, .clear(nil)) }
+            + decide(drones, nowMs: nowMs, searchesMax: searchesMax) { isHeld($0) || !drones[$0].isAirborne }
+            .filter { drones[$0.index].isAirborne }
+    }
+
     private func limits(_ drone: Drone) -> TrafficLimits { TrafficLimits(of: drone, settings) }
 
     private func path(of drone: Drone) -> FlightPath {
