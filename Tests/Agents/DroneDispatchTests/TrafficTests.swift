@@ -37,6 +37,24 @@ struct TrafficTests {
         #expect(missions.map(\.route.count) == [1, 1])
     }
 
+    @Test(arguments: [true, false])
+    func `without departures a cleared vehicle stays on the ground, and leaves afterwards`(separates: Bool) throws {
+        var settings = FleetSettings()
+        settings.separates = separates
+        var (drone, control) = (vehicle("a", at: 0, to: 1_000), TrafficControl(settings: settings, city: city))
+        for (step, departs) in [true, false, false, true].enumerated() {
+            let nowMs = Self.nowMs + 6_000 * Int64(step)
+            drone.updatedAtMs = nowMs
+            let decisions =
+                departs
+                ? control.decide([drone], nowMs: nowMs, searchesMax: 8)
+                : control.decideWithoutDepartures([drone], nowMs: nowMs, searchesMax: 8)
+            for (_, instruction) in decisions { drone = instruction.applied(to: drone, judged: drone) ?? drone }
+            let mission = try #require(MissionDocument(drone, city: city, rules: settings, nowMs: nowMs))
+            #expect(mission.route.isEmpty != departs, "step \(step)")
+        }
+    }
+
     @Test func `one vehicle at a time leaves a pick-up`() throws {
         let missions = try missions([vehicle("a", at: 0, to: 1_000), vehicle("b", at: 0, to: -1_000)])
         #expect(missions.map(\.stops[0].action) == ["drop_off", "hold"])

@@ -72,6 +72,36 @@ private struct Site {
         #expect(!open.isComplete && open.lines.last?.kind == .unpriced)
     }
 
+    @Test func `a meter is missing from a sum only in its time of service`() throws {
+        var site = Site()
+        try site.meter(1, "2026-03-01", "2026-05-01") { _, _ in 1 }
+        try site.meter(2, "2026-04-10T08:05", "2026-04-20") { _, _ in 1 }
+        let firstMs = try site.ms("2026-04-10T08:05")
+        site.meters[2]?.firstDataMs = firstMs
+        let march = try site.rows("2026-03-01", "2026-04-01")
+        #expect(
+            march.map(\.current.total.quality) == [.measured, .measured, .missing]
+                && march[0].current.missingFloors.isEmpty)
+        #expect(try site.rows("2026-04-01", "2026-04-15")[0].current.total.isComplete)
+        #expect(try site.rows("2026-04-01", "2026-05-01")[0].current.total.quality == .missing)
+        #expect(try site.rows("2026-02-01", "2026-03-01")[0].current.total.quality == .missing)
+    }
+
+    @Test func `a small doubt is reviewed and marks its day, but not its month`() throws {
+        let startMs = try Site().ms("2026-04-01")
+        // The register stands for three hours under a load of 1 kW, and never catches up.
+        let samples = (0...2_880).map { index in
+            RegisterSamples.Sample(
+                atMs: startMs + Int64(index) * 900_000, kwh: Double(index - min(max(0, index - 1_000), 12)) / 4 + 100,
+                kw: 1)
+        }
+        var site = Site()
+        site.meters[1] = MeterQuarters(drawn: EnergyCurve(RegisterSamples(samples)).quarters())
+        let month = try site.rows("2026-04-01", "2026-05-01")[1]
+        #expect(month.current.total.isComplete && month.review.map(\.cause) == [.stall])
+        #expect(month.periods.map(\.isComplete) == (0..<30).map { $0 != 10 })
+    }
+
     @Test func `solar energy is used or exported, and only the building earns a credit`() throws {
         var site = Site(tree: MeterTree(main: 1), tariff: Tariff(currency: "EUR", price: 0.25))
         site.tariff?.exportPrice = 0.1

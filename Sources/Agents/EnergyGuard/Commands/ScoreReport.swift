@@ -35,8 +35,11 @@ struct ScoreReport: Encodable, Sendable {
     struct Selection: Encodable, Sendable {
         let models: String
         let threshold: Double
+        let earlyFactor: Double
 
-        init(_ settings: PatternSettings) { (models, threshold) = (settings.models.rawValue, settings.threshold) }
+        init(_ settings: PatternSettings) {
+            (models, threshold, earlyFactor) = (settings.models.rawValue, settings.threshold, settings.earlyFactor)
+        }
     }
 
     struct Validation: Encodable, Sendable {
@@ -129,15 +132,16 @@ struct ScoreReport: Encodable, Sendable {
         guard let crossValidation else { return [] }
         var table = TextTable([
             .init("LEFT OUT"), .init("MODELS"), .init("THRESHOLD", right: true), .init("POINTS", right: true),
-            .init("SCORE", right: true),
+            .init("SCORE", right: true), .init("EARLY FACTOR", right: true),
         ])
         for fold in crossValidation.folds {
             table.add([
                 fold.category, fold.selected.models, "\(fold.selected.threshold)", Text.fixed(fold.points, digits: 2),
-                Self.text(fold.score),
+                Self.text(fold.score), "\(fold.selected.earlyFactor)",
             ])
         }
-        table.add(["(none)", crossValidation.selected.models, "\(crossValidation.selected.threshold)"])
+        let all = crossValidation.selected
+        table.add(["(none)", all.models, "\(all.threshold)", "", "", "\(all.earlyFactor)"])
         return table.lines
     }
 

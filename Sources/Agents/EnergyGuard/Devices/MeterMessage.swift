@@ -4,6 +4,8 @@ import JSON
 /// The families of devices whose messages are understood. The raw values are stored, and begin the ids of devices.
 package enum DeviceFormat: String, CaseIterable, Codable, Sendable {
     case tasmota, shelly, zigbee2mqtt, dsmr
+    /// Any other device that describes itself; see ``AnnouncedSensors``.
+    case announced
 
     /// The name that its makers use.
     package var title: String {
@@ -12,6 +14,7 @@ package enum DeviceFormat: String, CaseIterable, Codable, Sendable {
         case .shelly: "Shelly"
         case .zigbee2mqtt: "Zigbee2MQTT"
         case .dsmr: "DSMR"
+        case .announced: "MQTT discovery"
         }
     }
 }

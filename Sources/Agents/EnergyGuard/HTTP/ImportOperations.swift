@@ -114,6 +114,9 @@ extension Schema {
             .required("understood", .list(.text), "How the file was read, in sentences."),
             .required("warnings", .list(.text)), .required("skipped", .count, "Lines that are not readings."),
             .required("floors", .list(.object(part(rules) + [.required("days", days)]))),
+            .required(
+                "unused", .list(.object(["option", "value", "meaning"].map { .required($0, .text) })),
+                "The unused columns of changing numbers, each with the option that chooses it, and its total."),
         ])
     }
 }

@@ -5,6 +5,8 @@ struct Findings: Sendable {
 
     var understood: [String]
     var warnings: [String] = []
+    /// The columns of changing numbers that are not used.
+    var unused: [MeterFileRefusal.Choice] = []
     private(set) var skipped = 0
     private(set) var firstSkipped: String?
 

@@ -55,7 +55,7 @@ package struct MeterFileSummary: Encodable, Sendable {
     }
 
     private enum CodingKeys: String, CodingKey {
-        case understood, warnings, floors, skipped
+        case understood, warnings, floors, skipped, unused
         case withoutRegister = "without_register"
     }
 
@@ -64,6 +64,10 @@ package struct MeterFileSummary: Encodable, Sendable {
     /// Assumptions, and the first skipped lines.
     package var warnings: [String] = []
     package var floors: [Floor] = []
+    /// The columns of changing numbers that are not used, each with its total and the option that makes it the consumption.
+    package var unused: [MeterFileRefusal.Choice] = []
+    /// Whether the energy depends on what the power did between its samples.
+    var isEstimated = false
     /// The lines that are not readings.
     package var skipped = 0
     /// The readings whose register is missing or shows an error code.
@@ -73,6 +77,9 @@ package struct MeterFileSummary: Encodable, Sendable {
 }
 
 extension MeterFileSummary {
+    /// Joined and held samples may differ by this share of the energy, which then still counts as measured.
+    private static let integrationShareMax = 0.03
+
     /// The energy of all floors in a few words.
     var totals: String {
         let exported = floors.compactMap(\.exportedKwh).reduce(0, +)
@@ -110,7 +117,14 @@ extension MeterFileSummary {
             floors.append(floor)
         }
         (understood, warnings) = (readings.findings.understood, readings.findings.warnings + warnings)
-        missing = readings.missing
+        (missing, unused) = (readings.missing, readings.findings.unused)
+        let kwh = floors.map(\.kwh).reduce(0, +)
+        isEstimated = abs(readings.heldSurplusKwh) > max(0.001, Self.integrationShareMax * kwh)
+        if isEstimated {
+            warnings.append(
+                "The energy is an estimate. Samples are joined by straight lines; if each holds until the next, it is \((kwh + readings.heldSurplusKwh).thousandths) kWh."
+            )
+        }
         (skipped, withoutRegister) = (readings.findings.skipped, readings.withoutRegister)
         if skipped > Findings.namedMax {
             warnings.append("\(skipped) lines are skipped in all, and their energy may be missing from the totals.")

@@ -13,6 +13,9 @@ extension StoredFormat {
     static let fieldMappings = StoredFormat(
         "mappings of fields", feature: .transactions, roles: [.gateway], agents: ["mqtt"])
 
+    static let announcedDevices = StoredFormat(
+        "devices from MQTT discovery", feature: .fifthRelease, roles: [.gateway], agents: ["mqtt"])
+
     private static func energy(_ name: String) -> StoredFormat {
         StoredFormat(name, feature: .secondRelease, roles: [.gateway], agents: ["ingestor", "detector"])
     }

@@ -64,6 +64,11 @@ extension EnergyStore {
                 guard let floor = visit.node.floor else { return MeterQuarters() }
                 var meter = MeterQuarters()
                 for span in spans { meter.append(try await self.quarters(floor: floor, in: span)) }
+                if !visit.isBehindMeter,
+                    meter.drawn.first?.startMs != spans.map(\.lowerBound).min() || meter.drawn.first?.isPartial == true
+                {
+                    meter.firstDataMs = try await self.dataRange(floor: floor)?.lowerBound
+                }
                 return meter
             }
             rows += zip(visits, read).map { report.add($0, quarters: $1) }

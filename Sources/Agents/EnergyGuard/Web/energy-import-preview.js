@@ -42,12 +42,21 @@ function dayTable(floor) {
         el("table", {}, el("thead", {}, head), el("tbody", {}, ...rows)));
 }
 
-/** The nodes that show the response of `POST /imports/preview`. */
-export function previewNodes(summary) {
+function choiceButtons(choices, choose) {
+    return el("div", { class: "import-choices" }, ...choices.map((choice) =>
+        el("button", { type: "button", on: { click: () => choose(choice) } },
+            [choice.value === "true" ? choice.option : choice.value, choice.meaning].filter(Boolean).join(": "))));
+}
+
+/** The nodes that show the response of `POST /imports/preview`. Each unused column gets a button, which calls `choose`. */
+export function previewNodes(summary, choose) {
     const further = summary.floors.length - FLOORS_MAX;
     return [
         el("h3", {}, "How the file was read"), bullets(summary.understood),
         summary.warnings.length > 0 ? note("warn", bullets(summary.warnings)) : null,
+        summary.unused?.length > 0
+            ? note("", el("p", {}, "Take the consumption from another column:"), choiceButtons(summary.unused, choose))
+            : null,
         ...summary.floors.slice(0, FLOORS_MAX).flatMap((floor) => [
             el("h3", {}, `Floor ${floor.floor}: ${energyText(floor)} in ${number(floor.readings)} readings`),
             dayTable(floor),
@@ -59,10 +68,7 @@ export function previewNodes(summary) {
 /** The node that shows a failed request. An ambiguous file gets a button for each way to read it, which calls `choose`. */
 export function refusalNode(problem, choose) {
     const choices = problem.document?.choices ?? [];
-    const buttons = choices.map((choice) =>
-        el("button", { type: "button", on: { click: () => choose(choice) } },
-            [choice.value === "true" ? choice.option : choice.value, choice.meaning].filter(Boolean).join(": ")));
     return note(choices.length > 0 ? "warn" : "bad",
         el("p", {}, sentence(problem.message)),
-        choices.length > 0 ? el("div", { class: "import-choices" }, ...buttons) : null);
+        choices.length > 0 ? choiceButtons(choices, choose) : null);
 }

@@ -21,6 +21,9 @@ const OPTIONS = [
     ["member", "File in the archive", ""],
 ];
 
+/** The options of which one names the consumption. */
+const CONSUMPTION = ["energy", "usage", "mean-power"];
+
 function field(label, attributes) {
     return el("label", { class: "field" }, label, el("input", { autocomplete: "off", spellcheck: "false", ...attributes }));
 }
@@ -95,6 +98,8 @@ export function mount(element) {
     }
 
     function decide({ option, value }) {
+        if (CONSUMPTION.includes(option)) for (const name of CONSUMPTION) form.elements[name].value = "";
+        if (option === "mean-power") form.elements.power.value = "";
         if (form.elements[option]) form.elements[option].value = value;
         else decisions.set(option, value);
         preview();
@@ -110,7 +115,7 @@ export function mount(element) {
         show([working(`Reading ${file.name}…`)]);
         try {
             const summary = await upload("POST", "/imports/preview", {}, signal);
-            if (!signal.aborted) show(previewNodes(summary), true);
+            if (!signal.aborted) show(previewNodes(summary, decide), true);
         } catch (problem) {
             if (!signal.aborted) show([refusalNode(problem, decide)]);
         }

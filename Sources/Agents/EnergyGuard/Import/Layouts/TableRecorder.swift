@@ -31,13 +31,23 @@ struct TableRecorder {
     private var selected = 0
     private var blocks: TableBlocks?
 
-    static func record(_ table: Table, options: MeterFileOptions, progress: ByteSource.Progress) throws -> Recording {
-        var recorder = try Self(table, options: options)
+    /// Remarks split the rows into series only if times repeat without that.
+    static func record(
+        _ table: Table, options: MeterFileOptions, splitsByRemarks: Bool = false, progress: ByteSource.Progress
+    ) throws -> Recording {
+        var recorder = try Self(table, options: options, splitsByRemarks: splitsByRemarks)
         try table.scan(keepsRepeatedHeaders: true, progress: progress) { try recorder.add($0) }
-        return try recorder.finish()
+        let recording = try recorder.finish()
+        let repeatsTimes =
+            try !recorder.layout.remarks.isEmpty
+            && recording.channels.indices.contains {
+                let traits = try SeriesTraits(channel: $0, in: recording, zone: options.zone)
+                return 10 * (traits.conflicts.count + traits.repeats) > traits.count
+            }
+        return repeatsTimes ? try record(table, options: options, splitsByRemarks: true, progress: progress) : recording
     }
 
-    private init(_ table: Table, options: MeterFileOptions) throws {
+    private init(_ table: Table, options: MeterFileOptions, splitsByRemarks: Bool) throws {
         guard table.rowCount > 0 else { throw MeterFileRefusal("the file has no rows of data") }
         (self.table, self.options) = (table, options)
         var findings = Findings(understood: ["The file is \(table.format), with \(table.rowCount) rows."])
@@ -58,7 +68,7 @@ struct TableRecorder {
                 "Of the tables side by side, the one from column \(own[0].index + 1) on is read.")
         }
         times = try TimeLayout(table, own: own, options: options, findings: &findings)
-        layout = try ValueLayout(table, own: own, times: times, options: options)
+        layout = try ValueLayout(table, own: own, times: times, options: options, splitsByRemarks: splitsByRemarks)
         merged = MergedCells(table, layout: layout)
         guard !layout.values.isEmpty else {
             throw MeterFileRefusal(
@@ -71,7 +81,13 @@ struct TableRecorder {
             return parts.count == 2
                 ? table.column(named: parts[0]).map { ($0.index, parts[1]) } ?? (nil, condition) : (nil, condition)
         }
+        if !layout.remarks.isEmpty, !options.namesColumns {
+            findings.warnings.append(
+                "\(layout.remarks.map(\.name).cited) is taken as remarks, so all rows count. --select chooses some.")
+        }
         recording.findings = findings
+        recording.totals = layout.changing.map { ColumnTotal($0, name: table.uniqueName(of: $0)) }
+        recording.holdsSamples = table.columns.map(\.name) == ["entity_id", "state", "last_changed"]
         recording.titles = table.preamble.joined().map(Words.init)
         recording.ignoredColumns = layout.ignored.map(table.uniqueName)
         recording.stamps = times.end == nil ? times.start.role : nil
@@ -117,6 +133,7 @@ struct TableRecorder {
         }
         if let block, options.selections.contains(where: { TableBlocks.isName($0) && $0 != block.name }) { return }
         let group = try group(of: row, in: block)
+        for index in recording.totals.indices { recording.totals[index].add(row) }
         if let slots = times.slots {
             try addDay(row, slots, time, channel: groups[group].channels[0], floor: floor)
         } else {

@@ -23,11 +23,17 @@ struct ValueLayout {
     private(set) var others: [TableColumn] = []
     /// Columns of changing numbers that are not known to be anything.
     private(set) var ignored: [TableColumn] = []
+    /// All columns of changing numbers that no flag names.
+    private(set) var changing: [TableColumn] = []
+    /// Columns of free text in which some cell reads like a label.
+    private(set) var remarks: [TableColumn] = []
     private let preamble: [String]
     /// Whether a title above the table is just a word such as `Gas`.
     private let isOfOtherMedium: Bool
 
-    init(_ table: Table, own: [TableColumn], times: TimeLayout, options: MeterFileOptions) throws {
+    /// - Parameter splitsByRemarks: takes ``remarks`` for labels.
+    init(_ table: Table, own: [TableColumn], times: TimeLayout, options: MeterFileOptions, splitsByRemarks: Bool) throws
+    {
         preamble = table.preamble.map { $0.joined(separator: " ") }
         let titles = table.preamble.joined().map(Words.init).filter { $0.list.count == 1 }
         isOfOtherMedium =
@@ -57,11 +63,13 @@ struct ValueLayout {
                     others.append(column)
                 }
             } else if Self.holdsLabels(column) {
-                labels.append(column)
+                let isRemark = !splitsByRemarks && Self.holdsRemarks(column, in: table)
+                if isRemark { remarks.append(column) } else { labels.append(column) }
             } else if (2..<TableLimits.distinctValues).contains(column.values.count) {
                 others.append(column)
             }
         }
+        changing = numeric.filter { $0.changes > 0 }
         if let slots = times.slots, values.isEmpty {
             values = [
                 Values(
@@ -181,6 +189,20 @@ struct ValueLayout {
     }
 
     private static func isOBIS(_ column: TableColumn) -> Bool { column.values.allSatisfy { OBISCode(in: $0) != nil } }
+
+    /// A column of labels says of every row what it holds, or of the first of each run where cells are merged.
+    private static func holdsRemarks(_ column: TableColumn, in table: Table) -> Bool {
+        let texts = column.values.filter { $0 != "-" }
+        guard !Words(column.name).has(Vocabulary.unit), !texts.contains(where: { MeterUnit(symbol: $0) != nil }) else {
+            return false
+        }
+        let isMerged = column.changes + 1 == column.filled && table.sample.first?[column.index].isEmpty == false
+        let areLabels = texts.allSatisfy {
+            let meaning = ChannelMeaning([$0])
+            return ChannelMeaning.isLabel($0) || meaning.isPart || meaning.quantity != nil
+        }
+        return !(areLabels && (2 * column.filled > table.rowCount || isMerged))
+    }
 
     private static func holdsLabels(_ column: TableColumn) -> Bool {
         let words = Words(column.name)

@@ -42,6 +42,7 @@ struct MeterPlan: Sendable {
         let roles = try ChannelRoles(candidates, hasStamps: hasStamps, options: options)
         let review = PlanReview(roles: roles, recording: recording, options: options)
         try review.checkHasEnergy(&findings)
+        try review.checkColumns(&findings)
         let rule = IntervalRule(main: roles.main, recording: recording, options: options)
         try Self.checkTimesAreUnique(roles.main, isExact: false, recording, options)
         let form =
@@ -51,6 +52,13 @@ struct MeterPlan: Sendable {
         let units = try UnitRule(roles: roles, form: form, options: options).defaults(findings: &findings)
         conversion = ReadingBuilder.Conversion(form: form, nominalVoltage: options.nominalVoltage, zone: options.zone)
         (conversion.isExportOnly, conversion.netsPhases) = (roles.isExportOnly, options[.netPhases] != nil)
+        if form == .instantPower, recording.holdsSamples {
+            // A row without a number says that the sensor was away, and a sample may then have held for any time.
+            conversion.samples = roles.main.allSatisfy { $0.channel.blanks == nil } ? .heldAcrossGaps : .held
+            findings.understood.append("Each value holds until the next row, as in Home Assistant's history.")
+        } else if form == .instantPower, !roles.main.allSatisfy(\.traits.isRegular) {
+            conversion.samples = .unknown
+        }
         findings.understood.append(Self.sentence(roles, form: form, unit: units.energy ?? units.power))
         if form == .usage || form == .meanPower {
             try Self.checkTimesAreUnique(roles.main, isExact: true, recording, options)
@@ -150,7 +158,7 @@ struct MeterPlan: Sendable {
         }
     }
 
-    /// A few samples may share a time. Intervals may not, because their energy would count twice or not at all.
+    /// A few samples may share a time. Fewer intervals may, and ``MeterRows`` marks those to be skipped.
     private static func checkTimesAreUnique(
         _ used: [Candidate], isExact: Bool, _ recording: Recording, _ options: MeterFileOptions
     ) throws(MeterFileRefusal) {
@@ -164,10 +172,8 @@ struct MeterPlan: Sendable {
                 "lines \(conflicts.lines[0]) and \(conflicts.lines[1]) have the same time and different values of \(candidate.name)"
             let resolutions = recording.selectors.filter { Words($0.value).has(MeterVocabulary.resolution) }
             guard resolutions.isEmpty else { throw MeterFileRefusal(reason, resolutions) }
-            guard recording.selectors.isEmpty || conflicts.count <= 12 && 10 * conflicts.count <= candidate.traits.count
-            else {
-                throw MeterFileRefusal(reason, recording.selectors)
-            }
+            if (conflicts.count <= 12 ? 10 : 100) * conflicts.count <= candidate.traits.count { continue }
+            guard recording.selectors.isEmpty else { throw MeterFileRefusal(reason, recording.selectors) }
             throw MeterFileRefusal(
                 "\(reason): check --time-zone (now \(options.zone.name)) and --time, or choose rows with --select")
         }
@@ -244,7 +250,12 @@ struct MeterPlan: Sendable {
         }
         if isSigned { findings.understood.append("Negative values are export.") }
         let unused = roles.unused + (hasPower ? [] : roles.power)
-        if !unused.isEmpty { findings.understood.append("Not used: \(unused.map(\.channel.name).cited).") }
+        let series = unused.map(\.channel).filter { channel in !findings.unused.contains { $0.value == channel.column }
+        }
+        let names =
+            findings.unused.map { "\($0.value.cited) (\($0.meaning))" }
+            + (series.isEmpty ? [] : [series.map(\.name).cited])
+        if !names.isEmpty { findings.understood.append("Not used: \(names.joined(separator: ", ")).") }
         let meters = Set(roles.used.map(\.channel.meter))
         if let other = unused.first(where: { $0.meaning.mayBeLoad && !meters.contains($0.channel.meter) }) {
             findings.warnings.append(

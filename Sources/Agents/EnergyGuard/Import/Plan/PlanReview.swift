@@ -16,6 +16,33 @@ struct PlanReview {
         return roles.unused.filter { $0.meaning.mayBeLoad && $0.hasEnergy && meters.contains($0.channel.meter) }
     }
 
+    /// The columns of changing numbers of which nothing is used.
+    var unusedTotals: [ColumnTotal] {
+        let used = Set(roles.used.compactMap(\.channel.column))
+        return recording.totals.filter { !used.contains($0.name) }
+    }
+
+    /// Doubts a column that repeats the totals of another, and one that was chosen although its header names no quantity.
+    func checkColumns(_ findings: inout Findings) throws(MeterFileRefusal) {
+        findings.unused = unusedTotals.map(\.choice)
+        guard !isDecided else { return }
+        let others = unusedTotals.filter { ChannelMeaning([$0.column.name]).mayBeLoad }
+        for used in recording.totals where roles.main.contains(where: { $0.channel.column == used.name }) {
+            let parts = others.filter(used.repeatsTotals)
+            guard parts.isEmpty else {
+                throw MeterFileRefusal(
+                    "\(used.name.cited) seems to repeat the totals of \(parts.map(\.name).cited) in each of their rows",
+                    (parts + [used]).map { .init(.usage, $0.name, "") })
+            }
+            let meaning = ChannelMeaning([used.column.name])
+            let hidden = others.map(\.name).filter(recording.ignoredColumns.contains)
+            guard meaning.quantity == nil, meaning.direction == nil, !hidden.isEmpty else { continue }
+            return findings.warnings.append(
+                "Nothing says that \(used.name.cited) is the consumption, and not \(hidden.cited). --usage or --energy chooses a column."
+            )
+        }
+    }
+
     /// Doubts a result of zero.
     func checkHasEnergy(_ findings: inout Findings) throws(MeterFileRefusal) {
         guard roles.main.contains(where: { $0.traits.count > 2 }), !roles.main.contains(where: \.hasEnergy) else {

@@ -20,6 +20,8 @@ package struct MeterReadings: Sendable {
     /// By floor, the times without data. Those that begin and end in one quarter of an hour are joined, which bounds the list.
     private(set) var missing: [Int: [Range<Int64>]] = [:]
     private(set) var withoutRegister = 0
+    /// See ``ReadingBuilder/Output/heldSurplusKwh``.
+    private(set) var heldSurplusKwh = 0.0
 
     init(_ recording: Recording, plan: MeterPlan, findings: Findings, nowMs: Int64) {
         (self.recording, self.plan, self.findings, self.nowMs) = (recording, plan, findings, nowMs)
@@ -60,6 +62,7 @@ package struct MeterReadings: Sendable {
         }
         for problem in output.problems { findings.skip(line: problem.line, problem.reason) }
         gaps += output.gaps
+        heldSurplusKwh += output.heldSurplusKwh
         if let floor = output.readings.first?.piano { for gap in output.missing { addMissing(gap, floor: floor) } }
         waiting = (meanPower?.filled(output.readings) ?? output.readings)[...]
     }

@@ -9,6 +9,8 @@ struct MeterRow: Sendable {
     /// The length of the interval that starts at the row's time, if the file states it.
     var lengthMs: Int64?
     var line: Int
+    /// Other lines that give the same interval another energy.
+    var contradictingLines: [Int] = []
 
     var ms: Int64 { reading.timestampMs }
 }
@@ -26,6 +28,10 @@ struct MeterRows: Sendable {
     private let plan: MeterPlan
     private var sources: [Source] = []
     private var lastMs = Int64.min
+    /// The values from which the energy of an interval is computed.
+    private var counted: [MeterPlan.Input.Target] {
+        plan.conversion.form == .usage ? [.energy, .exportedEnergy] : [.power, .exportedPower]
+    }
 
     init(floor: Int, of recording: Recording, plan: MeterPlan) throws(FileProblem) {
         (self.floor, self.plan) = (floor, plan)
@@ -45,10 +51,17 @@ struct MeterRows: Sendable {
         var row = MeterRow(reading: Reading(piano: floor, timestampMs: lastMs), line: 0)
         for index in sources.indices {
             guard let point = sources[index].head, point.ms == ms else { continue }
-            repeat {
+            sources[index].head = try sources[index].cursor.next()
+            while let other = sources[index].head, other.ms == ms,
+                other.value == point.value || plan.conversion.intervals != nil
+            {
+                if other.value != point.value, counted.contains(sources[index].input.target),
+                    row.contradictingLines.last != Int(other.line)
+                {
+                    row.contradictingLines.append(Int(other.line))
+                }
                 sources[index].head = try sources[index].cursor.next()
-            } while sources[index].head?.ms == ms
-                && (sources[index].head?.value == point.value || plan.conversion.intervals != nil)
+            }
             let value = point.value / sources[index].input.divisor
             sources[index].lastValue = value
             (row.lengthMs, row.line) = (row.lengthMs ?? point.lengthMs, Int(point.line))

@@ -3,6 +3,17 @@ import EnergyGuardRules
 
 /// Turns the rows of one floor, in the order of time, into readings with a register.
 struct ReadingBuilder: Sendable {
+    /// What the power does between two samples.
+    enum Samples: Sendable {
+        /// It moves in a straight line, as that of a meter which is polled.
+        case joined
+        /// It is taken to do so, but the uneven times may be those of its changes.
+        case unknown
+        /// It stays until the next sample, for no longer than ``PowerStep`` allows.
+        case held
+        case heldAcrossGaps
+    }
+
     /// What the rows hold.
     struct Conversion: Sendable {
         /// Nil for rows without energy and power.
@@ -19,6 +30,7 @@ struct ReadingBuilder: Sendable {
         var isExportOnly = false
         /// Whether import and export of the same time cancel out.
         var netsPhases = false
+        var samples = Samples.joined
 
         /// Whether the builder makes the register.
         var isSummed: Bool { form != nil && form != .register }
@@ -39,6 +51,8 @@ struct ReadingBuilder: Sendable {
         var gaps = 0
         /// The times without data, in milliseconds since 1970.
         var missing: [Range<Int64>] = []
+        /// The energy that samples of an unknown kind would add if each held until the next.
+        var heldSurplusKwh = 0.0
     }
 
     private let conversion: Conversion
@@ -70,6 +84,13 @@ struct ReadingBuilder: Sendable {
     static func rounded(_ value: Double) -> Double { abs(value) < 1e12 ? (value * 1e6).rounded() / 1e6 : value }
 
     mutating func add(_ row: MeterRow, nowMs: Int64, to output: inout Output) {
+        guard row.contradictingLines.isEmpty else {
+            let lines = Set([row.line] + row.contradictingLines).sorted()
+            let reason =
+                "lines \(lines[0]) and \(lines[lines.count - 1]) have the same time in \(conversion.zone.name) and different values"
+            output.problems += lines.map { ($0, reason) }
+            return
+        }
         guard cutter == nil else {
             // A row that has only a voltage, say, is not an interval.
             guard
@@ -125,7 +146,13 @@ struct ReadingBuilder: Sendable {
 
     private mutating func integrate(_ reading: inout Reading, _ output: inout Output) {
         if let last, let before = last.kw, let now = reading.kw ?? last.kw {
-            if let step = PowerStep(fromKw: before, toKw: now, elapsedMs: reading.timestampMs - last.timestampMs) {
+            let elapsedMs = reading.timestampMs - last.timestampMs
+            let held = PowerStep(holdingKw: before, elapsedMs: elapsedMs)
+            let toKw = conversion.samples == .held ? before : now
+            if let step = conversion.samples == .heldAcrossGaps
+                ? held : PowerStep(fromKw: before, toKw: toKw, elapsedMs: elapsedMs)
+            {
+                if conversion.samples == .unknown { output.heldSurplusKwh += held.drawnKwh - step.drawnKwh }
                 if !hasEmitted { emit(last, to: &output) }
                 (kwh, exportedKwh) = (kwh + step.drawnKwh, exportedKwh + step.exportedKwh)
             } else {

@@ -49,6 +49,10 @@ struct Recording: Sendable {
     var titles: [Words] = []
     /// See ``ValueLayout/ignored``.
     var ignoredColumns: [String] = []
+    /// See ``ValueLayout/changing``.
+    var totals: [ColumnTotal] = []
+    /// Whether the source writes a row only when a value changes, as Home Assistant's history does.
+    var holdsSamples = false
     private var spool = SeriesSpool()
     private var numbers: [Key: Int] = [:]
     /// The series that each channel was last added to.

@@ -21,6 +21,10 @@ struct WallClock: Sendable {
     private var isInSecondPass = false
     /// Whether a time of the repeated hour has come twice.
     private var hasRepeated = false
+    /// The local times of a repeated hour that has had one pass. Some files add the second at the end of the day.
+    private var singlePass: ClosedRange<Int64>?
+    /// Whether the rows are in such a second pass.
+    private var isApart = false
     /// The offset of a local day near which clocks do not change.
     private var steady: (day: Int64, offsetMs: Int64)?
 
@@ -60,12 +64,22 @@ struct WallClock: Sendable {
         let advanceMs = last.map { (localMs - $0.localMs) * (isNewestFirst ? -1 : 1) }.flatMap {
             abs($0) <= 3_600_000 ? $0 : nil
         }
+        if advanceMs == nil { isApart = moments.count == 2 && singlePass?.contains(localMs) == true }
+        if isApart, byEarlierClock.count == 2 || moments.count == 2 {
+            singlePass = nil
+            // The first pass has taken the later moment of the hour's end.
+            return Placement(ms: moments.count == 2 ? moments[isNewestFirst ? 0 : 1] : byEarlierClock[0])
+        }
+        isApart = false
         if moments.count == 2 {
             let turnsBack = advanceMs ?? 0 < 0
             let correction = turnsBack ? correctionOfLast(in: zone) : nil
             isInSecondPass = isInSecondPass || turnsBack
             let isRepeat = isInSecondPass || advanceMs == 0
             hasRepeated = hasRepeated || isRepeat
+            let pass =
+                singlePass.flatMap { abs($0.lowerBound - localMs) < CivilTime.dayMs ? $0 : nil } ?? localMs...localMs
+            singlePass = hasRepeated ? nil : min(localMs, pass.lowerBound)...max(localMs, pass.upperBound)
             return Placement(ms: moments[isRepeat == isNewestFirst ? 0 : 1], correction: correction)
         }
         if byEarlierClock.count == 2, advanceMs ?? 1 <= 0, !hasRepeated {

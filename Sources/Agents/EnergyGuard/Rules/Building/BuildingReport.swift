@@ -95,8 +95,10 @@ package struct BuildingReport: Sendable {
             }
         }
         var sum = sums.removeValue(forKey: visit.depth) ?? Sum()
-        sum.current.add(own.current)
-        sum.previous.add(own.previous)
+        // Behind a meter, the energy from before a sub-meter's service is not absent, but unaccounted for.
+        let fromMs = visit.isBehindMeter ? nil : quarters.firstDataMs
+        sum.current.add(own.current.inService(fromMs: fromMs, in: range.current))
+        sum.previous.add(own.previous.inService(fromMs: fromMs, in: range.previous))
         sum.generates = sum.generates || own.generates
         if let output = own.output {
             sum.output = sum.output ?? (LoadProfile(), LoadProfile())

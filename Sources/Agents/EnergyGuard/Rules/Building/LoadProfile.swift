@@ -36,6 +36,9 @@ package struct LoadProfile: Equatable, Sendable {
     /// The meters of the sum that have no data at all in the range.
     package private(set) var missingFloors: [Int] = []
 
+    /// No meter of the sum was in service before this time; nil for the sum of no meters.
+    private var serviceStartMs: Int64?
+
     /// Creates the sum of no meters.
     init() {}
 
@@ -43,12 +46,24 @@ package struct LoadProfile: Equatable, Sendable {
     init(floor: Int, drawn: [QuarterEnergy], exported: [QuarterEnergy], in range: Range<Int64>) {
         (self.drawn, self.exported) = (Array(drawn.within(range)), Array(exported.within(range)))
         if self.drawn.isEmpty, self.exported.isEmpty { missingFloors = [floor] }
+        serviceStartMs = .min
     }
 
-    /// Adds another meter or sum. A quarter that only one of the two knows becomes partial.
+    /// A meter's profile as a term of a sum, which lacks nothing for the time before the meter's first data.
+    func inService(fromMs: Int64?, in range: Range<Int64>) -> LoadProfile {
+        guard let fromMs else { return self }
+        var term = self
+        term.serviceStartMs = fromMs
+        if fromMs >= range.upperBound { term.missingFloors = [] }
+        return term
+    }
+
+    /// Adds another meter or sum. A quarter that only one of the two knows becomes partial, unless the other was not in service yet.
     mutating func add(_ other: LoadProfile) {
-        drawn = drawn.adding(other.drawn)
-        exported = exported.adding(other.exported)
+        let startsMs = (own: serviceStartMs ?? .max, other: other.serviceStartMs ?? .min)
+        drawn = drawn.adding(other.drawn, startsMs: startsMs)
+        exported = exported.adding(other.exported, startsMs: startsMs)
+        serviceStartMs = min(startsMs.own, startsMs.other)
         missingFloors += other.missingFloors
     }
 
@@ -98,7 +113,8 @@ package struct LoadProfile: Equatable, Sendable {
             kwh: kwh, exportedKwh: exportedKwh,
             quality: max(
                 hasData ? .measured : .missing, due.isEmpty ? .measured : sum(leading, due).quality,
-                drawn.within(range).worstDoubt, exported.within(range).worstDoubt))
+                drawn.within(range).worstDoubt(inSumOf: kwh ?? 0),
+                exported.within(range).worstDoubt(inSumOf: (kwh ?? 0) + (exportedKwh ?? 0))))
     }
 
     /// Finds the highest measured quarter of a range; of equal ones, the first. A meter that is read too rarely to have any gets
@@ -152,7 +168,10 @@ extension [QuarterEnergy] {
     }
 
     /// Merges two ascending series. An empty series is no term of the sum; otherwise a quarter that one lacks is partial.
-    fileprivate func adding(_ others: [QuarterEnergy], sign: Double = 1) -> [QuarterEnergy] {
+    /// - Parameter startsMs: before its start, a series is known to have no energy.
+    fileprivate func adding(
+        _ others: [QuarterEnergy], sign: Double = 1, startsMs: (own: Int64, other: Int64) = (.min, .min)
+    ) -> [QuarterEnergy] {
         guard !others.isEmpty else { return self }
         var sum: [QuarterEnergy] = []
         sum.reserveCapacity(Swift.max(count, others.count))
@@ -160,9 +179,15 @@ extension [QuarterEnergy] {
         while !own.isEmpty || !other.isEmpty {
             let startMs = Swift.min(own.first?.startMs ?? .max, other.first?.startMs ?? .max)
             let lacking = QuarterEnergy(startMs: startMs, kwh: 0, start: .unknown, end: .unknown)
-            let term = other.first?.startMs == startMs ? other.removeFirst() : lacking
-            let neutral = isEmpty ? QuarterEnergy(startMs: startMs, kwh: 0, start: .measured, end: .measured) : lacking
-            var quarter = own.first?.startMs == startMs ? own.removeFirst() : neutral
+            let neutral = QuarterEnergy(startMs: startMs, kwh: 0, start: .measured, end: .measured)
+            var term =
+                other.first?.startMs == startMs ? other.removeFirst() : startMs < startsMs.other ? neutral : lacking
+            var quarter =
+                own.first?.startMs == startMs
+                ? own.removeFirst() : isEmpty || startMs < startsMs.own ? neutral : lacking
+            // The quarter in which a meter began is whole if the other was in service throughout.
+            if startMs < startsMs.other, startsMs.own <= startMs { term.start = .measured }
+            if startMs < startsMs.own, startsMs.other <= startMs { quarter.start = .measured }
             quarter.measuredPartKwh = (quarter.measuredKwh ?? 0) + sign * (term.measuredKwh ?? 0)
             quarter.kwh += sign * term.kwh
             (quarter.start, quarter.end) = (quarter.start.worse(term.start), quarter.end.worse(term.end))

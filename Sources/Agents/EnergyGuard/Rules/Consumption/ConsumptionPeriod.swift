@@ -86,7 +86,7 @@ package struct Consumption: Equatable, Sendable {
             Int64(quarters.count) * QuarterEnergy.lengthMs == toMs - fromMs && !quarters.contains(where: \.isPartial)
         (self.fromMs, self.toMs, self.kwh) = (fromMs, toMs, quarters.isEmpty ? nil : kwh)
         quality = max(
-            quarters.worstDoubt,
+            quarters.worstDoubt(inSumOf: kwh),
             isSilent || !isCovered ? .missing : Self.hasExactBorders(quarters) ? .measured : .estimated)
     }
 
@@ -99,7 +99,9 @@ package struct Consumption: Equatable, Sendable {
         for index in periods.indices {
             let quarters = meter.exported.within(periods[index].fromMs..<periods[index].toMs)
             periods[index].exportedKwh = exported[index].kwh
-            periods[index].quality = max(periods[index].quality, quarters.worstDoubt)
+            periods[index].quality = max(
+                periods[index].quality,
+                quarters.worstDoubt(inSumOf: (periods[index].kwh ?? 0) + (exported[index].kwh ?? 0)))
         }
         return periods
     }
@@ -130,6 +132,11 @@ package struct Consumption: Equatable, Sendable {
 }
 
 extension ArraySlice<QuarterEnergy> {
-    /// The quality of the worst doubt; measured if there is none.
-    var worstDoubt: EnergyQuality { compactMap { $0.doubt?.quality }.max() ?? .measured }
+    /// The quality of the worst doubt that matters to a sum of so many kWh; measured if there is none.
+    func worstDoubt(inSumOf kwh: Double) -> EnergyQuality {
+        let doubts = compactMap(\.doubt)
+        let stakeKwh = doubts.reduce(0) { $0 + ($1.isBounded ? abs($1.differenceKwh) : 0) }
+        let isMaterial = stakeKwh >= EnergyDoubt.immaterialShare * abs(kwh)
+        return doubts.filter { isMaterial || !$0.isBounded }.map(\.quality).max() ?? .measured
+    }
 }

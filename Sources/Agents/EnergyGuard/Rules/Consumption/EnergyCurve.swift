@@ -14,7 +14,10 @@ package struct EnergyCurve: Sendable {
     }
 
     /// Takes values that were added up from rows, or from samples of power. `gaps` are the ascending times that had none.
-    package init(cumulative: [RegisterSamples.Sample], gaps: [Range<Int64>] = [], isFromPower: Bool = false) {
+    package init(
+        cumulative: [RegisterSamples.Sample], gaps: [Range<Int64>] = [], isFromPower: Bool = false,
+        isEstimated: Bool = false
+    ) {
         var rising: [RegisterSamples.Sample] = []
         for sample in cumulative {
             // A lower total shows that the values above it were wrong.
@@ -24,7 +27,10 @@ package struct EnergyCurve: Sendable {
         var gaps = gaps[...]
         intervals = [MeterInterval](between: rising).map { step in
             gaps = gaps.drop { $0.upperBound <= step.fromMs }
-            guard let gap = gaps.first, gap.lowerBound < step.toMs else { return step }
+            guard let gap = gaps.first, gap.lowerBound < step.toMs else {
+                return isEstimated && step.kw > 0
+                    ? step.doubted(.gap, .estimated, counting: step.kwh, alternative: nil) : step
+            }
             return step.doubted(.gap, .missing, counting: step.kwh == 0 ? nil : step.kwh, alternative: nil)
         }
         if isFromPower { markOutagesAsEstimated() }

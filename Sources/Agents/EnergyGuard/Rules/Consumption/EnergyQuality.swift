@@ -14,7 +14,7 @@ package enum EnergyQuality: String, CaseIterable, Comparable, Sendable {
     }
 }
 
-/// The reason why an amount of energy does not count as measured. Every total that includes it is incomplete.
+/// The reason why an amount of energy does not count as measured. A total is incomplete if its doubts are material.
 package struct EnergyDoubt: Equatable, Sendable {
     /// What the meter did. The raw values are the API's words.
     package enum Cause: String, CaseIterable, Sendable {
@@ -35,6 +35,11 @@ package struct EnergyDoubt: Equatable, Sendable {
     /// What the other interpretation of the evidence would add to the energy; negative if it would count less.
     package var differenceKwh = 0.0
 
+    /// Whether the true energy lies between the two interpretations. Nothing bounds that of a time without data.
+    var isBounded = false
+
+    /// A sum ignores bounded doubts that together amount to no more than this share of it.
+    static let immaterialShare = 0.005
     static let gap = Self(cause: .gap, quality: .missing)
 
     /// The doubt about the sum of two amounts, which has the cause of the worse one.
@@ -42,6 +47,7 @@ package struct EnergyDoubt: Equatable, Sendable {
         guard let one, let other else { return one ?? other }
         var worse = one.quality < other.quality ? other : one
         worse.differenceKwh = one.differenceKwh + other.differenceKwh
+        worse.isBounded = one.isBounded && other.isBounded
         return worse
     }
 }

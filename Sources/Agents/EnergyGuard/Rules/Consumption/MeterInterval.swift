@@ -18,7 +18,9 @@ struct MeterInterval: Sendable {
     func doubted(_ cause: EnergyDoubt.Cause, _ quality: EnergyQuality, counting kwh: Double?, alternative: Double?)
         -> Self
     {
-        let doubt = EnergyDoubt(cause: cause, quality: quality, differenceKwh: alternative.map { $0 - (kwh ?? 0) } ?? 0)
+        let doubt = EnergyDoubt(
+            cause: cause, quality: quality, differenceKwh: alternative.map { $0 - (kwh ?? 0) } ?? 0,
+            isBounded: alternative != nil && kwh != nil && quality != .missing)
         return Self(fromMs: fromMs, toMs: toMs, kwh: kwh, doubt: doubt)
     }
 }

@@ -7,6 +7,9 @@ package struct MeterQuarters: Equatable, Sendable {
     /// The quarters between the meter's first and last sample that no source covers wholly. Each has a doubt, and no energy.
     var lacking: [EnergyFlow: [QuarterEnergy]] = [:]
 
+    /// The time of the meter's first data ever, in milliseconds since 1970; nil if it has none, or if that lies before these lists.
+    package var firstDataMs: Int64?
+
     fileprivate init(_ quarters: (EnergyFlow) -> [QuarterEnergy]) {
         (drawn, exported) = (quarters(.drawn), quarters(.exported))
     }
@@ -40,21 +43,23 @@ package struct MeterSources: Sendable {
         fileprivate let overrides: Bool
         private let gaps: [Range<Int64>]?
         private let isFromPower: Bool
+        private let isEstimated: Bool
 
         /// `isSummed` is true if the registers were added up from the file's rows, and so have an origin of their own.
         /// `gaps` are the ascending times for which such a file has no rows; nil if its import did not record them.
         package init(
             _ samples: MeterSamples, isSummed: Bool, overrides: Bool = false, gaps: [Range<Int64>]? = nil,
-            isFromPower: Bool = false
+            isFromPower: Bool = false, isEstimated: Bool = false
         ) {
-            self.isFromPower = isFromPower
+            (self.isFromPower, self.isEstimated) = (isFromPower, isEstimated)
             (self.samples, self.isSummed, self.overrides, self.gaps) = (samples, isSummed, overrides, gaps)
         }
 
         fileprivate func curve(of flow: EnergyFlow) -> EnergyCurve {
             guard isSummed else { return EnergyCurve(samples[flow], opposite: samples[flow.opposite]) }
             return EnergyCurve(
-                cumulative: samples[flow].samples, gaps: gaps ?? inferredGaps(of: flow), isFromPower: isFromPower)
+                cumulative: samples[flow].samples, gaps: gaps ?? inferredGaps(of: flow), isFromPower: isFromPower,
+                isEstimated: isEstimated)
         }
 
         /// In a gap both registers stand still, for longer than an interval or until a sample that has the next row's power.

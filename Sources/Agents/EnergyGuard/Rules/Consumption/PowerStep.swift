@@ -13,7 +13,12 @@ package struct PowerStep: Equatable, Sendable {
     /// Returns nil across a gap, in which the energy is unknown. A step that does not advance in time has no energy.
     package init?(fromKw: Double, toKw: Double, elapsedMs: Int64) {
         guard elapsedMs <= Self.gapMaxMs else { return nil }
-        let kwh = (fromKw + toKw) / 2 * Double(max(0, elapsedMs)) / 3_600_000
+        self.init(holdingKw: (fromKw + toKw) / 2, elapsedMs: elapsedMs)
+    }
+
+    /// The energy of a power that is known to have held, for any time.
+    package init(holdingKw kw: Double, elapsedMs: Int64) {
+        let kwh = kw * Double(max(0, elapsedMs)) / 3_600_000
         (drawnKwh, exportedKwh) = (max(0, kwh), max(0, -kwh))
     }
 }

@@ -134,7 +134,7 @@ struct ImportCatalog: Sendable {
             return MeterSources.File(
                 MeterSamples(merging: months.map(\.stored.samples)), isSummed: months[0].isSummed,
                 overrides: months[0].overrides, gaps: months[0].stored.gaps == nil ? nil : gaps,
-                isFromPower: months[0].stored.isFromPower == true)
+                isFromPower: months[0].stored.isFromPower == true, isEstimated: months[0].stored.isEstimated == true)
         }
     }
 

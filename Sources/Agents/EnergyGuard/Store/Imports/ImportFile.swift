@@ -9,6 +9,8 @@ struct ImportFile: Sendable {
     let parts: [ImportPart]
     /// Whether its registers were integrated from instantaneous power.
     var isFromPower = false
+    /// See ``MeterFileSummary/isEstimated``.
+    var isEstimated = false
     /// See ``ImportRevision/overrides``.
     var overrides = false
     /// See ``MeterReadings/derivesPower``.
@@ -31,7 +33,8 @@ extension ImportFile {
         }
         self.init(
             name: String(String.UnicodeScalarView(name.unicodeScalars.prefix(Self.nameLengthMax))), parts: parts,
-            isFromPower: floors.contains(where: \.isFromPower), overrides: overrides,
+            isFromPower: floors.contains(where: \.isFromPower), isEstimated: file.summary.isEstimated,
+            overrides: overrides,
             derivesPower: file.readings().derivesPower, missing: file.summary.missing
         ) {
             var readings = file.readings()

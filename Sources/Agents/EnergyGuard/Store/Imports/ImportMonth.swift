@@ -24,6 +24,8 @@ struct ImportMonth: Equatable, Sendable, Codable {
     var gaps: [Range<Int64>]?
     /// True if the registers were integrated from samples of power.
     var isFromPower: Bool?
+    /// True if that integral is in doubt. Releases up to 0.4.0 neither write nor read it.
+    var isEstimated: Bool?
 }
 
 extension ImportMonth.Name {
@@ -67,7 +69,12 @@ struct ImportMonthBuilder {
             let endMs = ConsumptionPeriod.month.next(after: atMs, zone: .utc)
             let gaps = file.missing[reading.piano, default: []].within(
                 ConsumptionPeriod.month.start(of: atMs, zone: .utc)..<endMs, by: \.upperBound)
-            open = (name, endMs, ImportMonth(gaps: Array(gaps), isFromPower: file.isFromPower ? true : nil))
+            open = (
+                name, endMs,
+                ImportMonth(
+                    gaps: Array(gaps), isFromPower: file.isFromPower ? true : nil,
+                    isEstimated: file.isEstimated ? true : nil)
+            )
         }
         open?.month.samples.insert(reading, atMs: atMs)
         if let kw = reading.kw, let span = powerSpans[reading.piano],
