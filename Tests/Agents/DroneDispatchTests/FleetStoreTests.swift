@@ -21,8 +21,8 @@ struct FleetStoreTests {
         }
         #expect(cities.allSatisfy { $0 == .rome })
         try await cluster.put(FleetNames.zonesConfig, Array("[]".utf8), ttlMs: nil, consistency: .quorum)
-        // Who has read a good one goes on with it.
-        #expect(try await store.zones() == .rome)
+        // A process that has read a good one does not go on with it.
+        await #expect(throws: FleetStoreError.self) { try await store.zones() }
         await #expect(throws: FleetStoreError.self) { try await memoryStore(cluster).zones() }
     }
 

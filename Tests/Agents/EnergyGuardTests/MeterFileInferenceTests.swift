@@ -85,7 +85,8 @@ struct MeterFileInferenceTests {
         let rows = [(0.0, "2"), (0.25, "6"), (3, "2"), (3.5, "2")]
         #expect(
             try texts(rows, ["energy": "none", "power": "e"]) == [
-                "0.0:0.0:2.0", "0.25:1.0:6.0", "3.0:1.0:2.0", "3.5:2.0:2.0", "1 gaps of over two ",
+                "0.0:0.0:2.0", "0.25:1.0:6.0", "3.0:1.0:2.0", "3.5:2.0:2.0", "The energy is an es",
+                "1 gaps of over two ",
             ])
     }
 

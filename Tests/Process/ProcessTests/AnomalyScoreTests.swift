@@ -11,12 +11,11 @@ extension ProcessTests {
             let corpus = try #require(Self.corpus)
             let directory = try TestDirectory()
             let scored = try await runStormo(
-                ["energy", "score", "--nab", corpus, "--detections", "-o", "json"], in: directory, within: 300)
+                ["energy", "score", "--nab", corpus, "--detections", "-o", "json"], in: directory, within: 120)
             struct Report: Decodable {
                 struct Selection: Decodable, Equatable {
                     let models: String
                     let threshold: Double
-                    let earlyFactor: Double
                 }
                 struct Validation: Decodable {
                     let scores: [String: Double]

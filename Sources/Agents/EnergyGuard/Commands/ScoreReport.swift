@@ -35,11 +35,8 @@ struct ScoreReport: Encodable, Sendable {
     struct Selection: Encodable, Sendable {
         let models: String
         let threshold: Double
-        let earlyFactor: Double
 
-        init(_ settings: PatternSettings) {
-            (models, threshold, earlyFactor) = (settings.models.rawValue, settings.threshold, settings.earlyFactor)
-        }
+        init(_ settings: PatternSettings) { (models, threshold) = (settings.models.rawValue, settings.threshold) }
     }
 
     struct Validation: Encodable, Sendable {
@@ -132,16 +129,15 @@ struct ScoreReport: Encodable, Sendable {
         guard let crossValidation else { return [] }
         var table = TextTable([
             .init("LEFT OUT"), .init("MODELS"), .init("THRESHOLD", right: true), .init("POINTS", right: true),
-            .init("SCORE", right: true), .init("EARLY FACTOR", right: true),
+            .init("SCORE", right: true),
         ])
         for fold in crossValidation.folds {
             table.add([
                 fold.category, fold.selected.models, "\(fold.selected.threshold)", Text.fixed(fold.points, digits: 2),
-                Self.text(fold.score), "\(fold.selected.earlyFactor)",
+                Self.text(fold.score),
             ])
         }
-        let all = crossValidation.selected
-        table.add(["(none)", all.models, "\(all.threshold)", "", "", "\(all.earlyFactor)"])
+        table.add(["(none)", crossValidation.selected.models, "\(crossValidation.selected.threshold)"])
         return table.lines
     }
 

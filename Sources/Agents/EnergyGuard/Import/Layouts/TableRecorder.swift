@@ -72,7 +72,12 @@ struct TableRecorder {
         merged = MergedCells(table, layout: layout)
         guard !layout.values.isEmpty else {
             throw MeterFileRefusal(
-                "no column holds electrical energy or power; the columns are \(table.columns.map(\.name).cited): name one with --energy, --usage or --power"
+                "no column holds electrical energy or power; the columns are \(table.columns.map(\.name).cited): name one with --energy, --usage or --power",
+                layout.changing.filter { ChannelMeaning([$0.name]).mayBeLoad }.flatMap { column in
+                    [MeterFileOptions.Name.usage, .energy].map {
+                        MeterFileRefusal.Choice($0, table.uniqueName(of: column), "")
+                    }
+                }
             )
         }
         blocks = options.separatesBlocks ? TableBlocks(table) : nil

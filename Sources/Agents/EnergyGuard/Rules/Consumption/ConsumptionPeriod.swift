@@ -132,11 +132,12 @@ package struct Consumption: Equatable, Sendable {
 }
 
 extension ArraySlice<QuarterEnergy> {
-    /// The quality of the worst doubt that matters to a sum of so many kWh; measured if there is none.
+    /// The quality of the worst doubt in a sum of so many kWh; measured if there is none, or if they put under 0.5 % of a month or
+    /// more at stake. In a shorter time, one misjudged hour can be more than that share.
     func worstDoubt(inSumOf kwh: Double) -> EnergyQuality {
         let doubts = compactMap(\.doubt)
-        let stakeKwh = doubts.reduce(0) { $0 + ($1.isBounded ? abs($1.differenceKwh) : 0) }
-        let isMaterial = stakeKwh >= EnergyDoubt.immaterialShare * abs(kwh)
-        return doubts.filter { isMaterial || !$0.isBounded }.map(\.quality).max() ?? .measured
+        let isLong = Int64(count) * QuarterEnergy.lengthMs >= 27 * CivilTime.dayMs
+        if isLong, doubts.reduce(0, { $0 + $1.stakeKwh }) < 0.005 * kwh { return .measured }
+        return doubts.map(\.quality).max() ?? .measured
     }
 }

@@ -103,6 +103,7 @@ extension QuarterEnergy {
     fileprivate mutating func add(_ interval: MeterInterval, share: Double) {
         var part = interval.doubt
         part?.differenceKwh *= share
+        part?.stakeKwh *= share
         kwh += (interval.kwh ?? 0) * share
         doubt = EnergyDoubt.sum(doubt, part)
         gapMs = max(gapMs ?? 0, interval.lengthMs)

@@ -35,11 +35,9 @@ package struct EnergyDoubt: Equatable, Sendable {
     /// What the other interpretation of the evidence would add to the energy; negative if it would count less.
     package var differenceKwh = 0.0
 
-    /// Whether the true energy lies between the two interpretations. Nothing bounds that of a time without data.
-    var isBounded = false
+    /// The most energy that either interpretation puts into the time in doubt. Nothing bounds that of a time without data.
+    var stakeKwh = Double.infinity
 
-    /// A sum ignores bounded doubts that together amount to no more than this share of it.
-    static let immaterialShare = 0.005
     static let gap = Self(cause: .gap, quality: .missing)
 
     /// The doubt about the sum of two amounts, which has the cause of the worse one.
@@ -47,7 +45,7 @@ package struct EnergyDoubt: Equatable, Sendable {
         guard let one, let other else { return one ?? other }
         var worse = one.quality < other.quality ? other : one
         worse.differenceKwh = one.differenceKwh + other.differenceKwh
-        worse.isBounded = one.isBounded && other.isBounded
+        worse.stakeKwh = one.stakeKwh + other.stakeKwh
         return worse
     }
 }

@@ -112,6 +112,7 @@ package struct MeterCorrections: Sendable {
             let factor = factor(atMs: scaled[index].startMs)
             scaled[index].kwh *= factor
             scaled[index].doubt?.differenceKwh *= factor
+            scaled[index].doubt?.stakeKwh *= factor
         }
         return scaled
     }

@@ -20,7 +20,7 @@ struct MeterInterval: Sendable {
     {
         let doubt = EnergyDoubt(
             cause: cause, quality: quality, differenceKwh: alternative.map { $0 - (kwh ?? 0) } ?? 0,
-            isBounded: alternative != nil && kwh != nil && quality != .missing)
+            stakeKwh: quality == .missing ? .infinity : kwh.map { max($0, alternative ?? 0) } ?? .infinity)
         return Self(fromMs: fromMs, toMs: toMs, kwh: kwh, doubt: doubt)
     }
 }

@@ -23,12 +23,12 @@ package struct CrossValidation: Sendable {
         package let score: CorpusScore
     }
 
-    /// Every early factor and choice of models with every threshold, in descending order. A tie selects the first.
-    package static let candidates = [3.0, 1].flatMap { earlyFactor in
-        PatternSettings.Models.allCases.flatMap { models in
-            [1, 0.7, 0.5, 0.35, 0.25, 0.18].map { threshold in
-                PatternSettings(models: models, threshold: threshold, earlyFactor: earlyFactor)
-            }
+    /// Every choice of models with every threshold, in descending order. A tie selects the first.
+    package static let candidates = PatternSettings.Models.allCases.flatMap { models in
+        [1, 0.7, 0.5, 0.35, 0.25, 0.18].map { threshold in
+            var settings = PatternSettings()
+            (settings.models, settings.threshold) = (models, threshold)
+            return settings
         }
     }
 

@@ -22,8 +22,6 @@ package struct PatternSettings: Equatable, Sendable {
     package var models = Models.both
     /// See ``models``.
     package var threshold = 0.35
-    /// A short series often sets a new extreme by chance, so its threshold is multiplied. ``CrossValidation`` selects this too.
-    package var earlyFactor = 3.0
 
     /// The score that an alert shows at its rule's threshold.
     package var alertScore = 3.5
@@ -54,10 +52,6 @@ package struct PatternSettings: Equatable, Sendable {
     package var restSteps = 48
 
     package init() {}
-
-    init(models: Models, threshold: Double, earlyFactor: Double) {
-        (self.models, self.threshold, self.earlyFactor) = (models, threshold, earlyFactor)
-    }
 
     /// Nothing unusual is critical by itself: what is dangerous has a limit.
     func severity(score: Double) -> AlertSeverity { score >= alertScore * 1.5 ? .warning : .info }

@@ -54,8 +54,9 @@ struct SeriesModel: Equatable, Sendable {
     private static let similarDaysMax = 5
     /// A long closure erases the rhythm from the profile, so a working day vouches for it this many days longer.
     private static let rhythmDaysMax = 28.0
-    /// For ``PatternSettings/earlyFactor``: three weeks of an hourly meter, and under two days at five minutes.
-    private static let earlySteps = 504.0
+    /// A short series often sets a new extreme by chance, so its threshold is multiplied. An hourly meter needs three weeks for
+    /// these steps, and one that reports every five minutes under two days.
+    private static let (earlySteps, earlyFactor) = (504.0, 3.0)
 
     private var count = 0.0
     private var previous = 0.0
@@ -102,7 +103,7 @@ struct SeriesModel: Equatable, Sendable {
         var surprise = Surprise(score: 0, kind: .jump, value: value, expected: values.range)
         if let extreme = mostExtreme(of: measurements, width: width), let novelty, isFamiliar {
             let strength = settings.models.combine(shapes: novelty - 1, extremes: extreme.excess * Self.envelopeWeight)
-            let threshold = settings.threshold * (count < Self.earlySteps ? settings.earlyFactor : 1)
+            let threshold = settings.threshold * (count < Self.earlySteps ? Self.earlyFactor : 1)
             surprise.score = max(0, strength / threshold * settings.alertScore)
             (surprise.kind, surprise.expected) = (extreme.kind, extreme.expected)
             if surprise.score >= settings.alertScore,
