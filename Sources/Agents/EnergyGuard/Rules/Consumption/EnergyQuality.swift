@@ -14,7 +14,7 @@ package enum EnergyQuality: String, CaseIterable, Comparable, Sendable {
     }
 }
 
-/// The reason why an amount of energy does not count as measured. Every total that includes it is incomplete.
+/// The reason why an amount of energy does not count as measured. A total is incomplete if its doubts are material.
 package struct EnergyDoubt: Equatable, Sendable {
     /// What the meter did. The raw values are the API's words.
     package enum Cause: String, CaseIterable, Sendable {
@@ -35,6 +35,9 @@ package struct EnergyDoubt: Equatable, Sendable {
     /// What the other interpretation of the evidence would add to the energy; negative if it would count less.
     package var differenceKwh = 0.0
 
+    /// The most energy that either interpretation puts into the time in doubt. Nothing bounds that of a time without data.
+    var stakeKwh = Double.infinity
+
     static let gap = Self(cause: .gap, quality: .missing)
 
     /// The doubt about the sum of two amounts, which has the cause of the worse one.
@@ -42,6 +45,7 @@ package struct EnergyDoubt: Equatable, Sendable {
         guard let one, let other else { return one ?? other }
         var worse = one.quality < other.quality ? other : one
         worse.differenceKwh = one.differenceKwh + other.differenceKwh
+        worse.stakeKwh = one.stakeKwh + other.stakeKwh
         return worse
     }
 }

@@ -18,7 +18,9 @@ struct MeterInterval: Sendable {
     func doubted(_ cause: EnergyDoubt.Cause, _ quality: EnergyQuality, counting kwh: Double?, alternative: Double?)
         -> Self
     {
-        let doubt = EnergyDoubt(cause: cause, quality: quality, differenceKwh: alternative.map { $0 - (kwh ?? 0) } ?? 0)
+        let doubt = EnergyDoubt(
+            cause: cause, quality: quality, differenceKwh: alternative.map { $0 - (kwh ?? 0) } ?? 0,
+            stakeKwh: quality == .missing ? .infinity : kwh.map { max($0, alternative ?? 0) } ?? .infinity)
         return Self(fromMs: fromMs, toMs: toMs, kwh: kwh, doubt: doubt)
     }
 }
