@@ -17,7 +17,10 @@ struct FirstReceives: Sendable {
         let stored = try? await deadline.runOnce {
             await withTaskGroup(of: (Int, UInt64?).self, returning: [UInt64].self) { tasks in
                 for (place, message) in messages.enumerated() where message.attempt > 1 {
-                    tasks.addTask { (place, await store(known[place], for: message)) }
+                    tasks.addTask {
+                        let earlierMs = await store(known[place], for: message)
+                        return (place, earlierMs)
+                    }
                 }
                 var times = known
                 for await (place, earlierMs) in tasks { times[place] = earlierMs ?? known[place] }

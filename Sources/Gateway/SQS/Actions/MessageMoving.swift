@@ -114,9 +114,8 @@ struct MessageMoving: Sendable {
     }
 
     private func check(_ destination: String, for queue: QueueDescription) async throws {
-        let (found, isFIFO) = (
-            try await find(destination, named: "DestinationArn").configuration, queue.configuration.isOrdered
-        )
+        let found = try await find(destination, named: "DestinationArn").configuration
+        let isFIFO = queue.configuration.isOrdered
         guard destination != queue.name, found.ownsTopic, found.topic == SQSAddress.topic(of: destination),
             found.isOrdered == isFIFO
         else {
