@@ -131,6 +131,8 @@ class Cluster:
 
     def __init__(self, program, folder, subnet, nodes, disk_mebibytes):
         self.folder, self._program = folder, program
+        # How often all hosts were off without their clocks showing it. Durations do not count that time.
+        self.unnoticed_outages = 0
         folder.mkdir()
         compiler = shutil.which("cc") or "clang"
         subprocess.run([compiler, "-shared", "-fPIC", "-O1", "-o", folder / "host.so", FOLDER / "host.c"], check=True)

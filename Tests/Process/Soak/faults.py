@@ -2,16 +2,19 @@
 
 import asyncio
 import contextlib
+import json
 import random
 import shutil
+import time
 from dataclasses import dataclass
+from datetime import datetime
 
+import stormo
 from cluster import GATEWAYS, NODES, CommandFailed
 from evidence import OUTAGES, PATIENCE_SECONDS
 from loads.fragile import FRAGILE_TOPIC
 
 DAY = 86_400
-
 
 
 class Fault:
@@ -158,6 +161,88 @@ class ClockLeap(WrongClock):
         self._seconds = draw.choice((120, 7_200, 30 * DAY, -7_200))
 
 
+class BootBehind(Fault):
+    """All hosts boot with clocks that are behind, and are set right when the fault ends."""
+
+    impaired = (*NODES, *GATEWAYS)
+
+    def __init__(self, draw, victim):
+        self._seconds = draw.choice((3_660, 10 * DAY))
+
+    def __str__(self):
+        return f"boot all hosts {self._seconds} s behind"
+
+    def apply(self, cluster):
+        return [self._booted(cluster)]
+
+    @contextlib.contextmanager
+    def _booted(self, cluster):
+        cluster.unnoticed_outages += 1
+        with contextlib.ExitStack() as clocks:
+            with contextlib.ExitStack() as outage:
+                for name in self.impaired:
+                    outage.enter_context(cluster.servers[name].killed())
+                for name in self.impaired:
+                    clocks.enter_context(cluster.servers[name].clock_offset(-self._seconds))
+            yield
+
+    async def finish(self, cluster):
+        # The date has leapt ahead by the outage, and dated timers would follow it only after ten minutes.
+        await repeat("the clocks cannot be confirmed", self._confirm, cluster)
+
+    async def _confirm(self, cluster):
+        for node in json.loads(await cluster.command("clock", "confirm", "-o", "json")):
+            if "time_of_day" not in node or abs(datetime.fromisoformat(node["time_of_day"]).timestamp() - time.time()) > 60:
+                raise CommandFailed(f"the time of day is still wrong: {node}")
+
+
+class UncleanElection(Fault):
+    """A queue works off jobs that one replica lacks, and that replica is then elected. Every later job must arrive."""
+
+    NAME = "unclean"
+
+    def __init__(self, draw, victim):
+        self._lost_count, self._new_count = draw.randint(1, 50), draw.randint(1, 20)
+
+    def __str__(self):
+        return f"elect {self.impaired[0]} without the last {self._lost_count} jobs of {self.impaired[1]}"
+
+    async def prepare(self, run):
+        self._client = run.patient_client
+        await self._client.create_topic(self.NAME, partitions=1, replication_factor=2, min_in_sync=1)
+        await self._client.create_queue(self.NAME, self.NAME, ack_wait=5)
+        await repeat("the queue does not work", self._work_off, "first", 1)
+        [partition] = (await self._client.describe_topic(self.NAME))["partitions"]
+        self.impaired = sorted(partition["replicas"], key=lambda name: name == partition["primary"])
+
+    def apply(self, cluster):
+        self._operator = asyncio.create_task(self._elect(cluster))
+        return []
+
+    async def _elect(self, cluster):
+        follower, primary = (cluster.servers[name] for name in self.impaired)
+        with contextlib.ExitStack() as later:
+            with follower.killed():
+                await repeat("the queue needs its follower", self._work_off, "old", self._lost_count)
+                later.enter_context(primary.killed())
+            await repeat("the election fails", cluster.command, "topic", "elect", self.NAME, "0", "--node", follower.name, "--unclean")
+
+    async def _work_off(self, label, count):
+        """Publishes jobs, and returns when they have arrived and the queue has no unsettled one."""
+        missing = {f"{label} {number}" for number in range(count)}
+        await self._client.publish_many(self.NAME, list(map(stormo.NewRecord, missing)))
+        while missing or (await self._client.describe_queue(self.NAME))["in_flight"]:
+            if messages := await self._client.receive(self.NAME, limit=100, wait=1):
+                await self._client.ack(self.NAME, messages)
+                missing -= {message.value for message in messages}
+
+    async def finish(self, cluster):
+        await self._operator
+        await repeat("jobs after an unclean election do not arrive", self._work_off, "new", self._new_count)
+        await repeat("the queue stays", self._client.delete_queue, self.NAME)
+        await repeat("the topic stays", self._client.delete_topic, self.NAME)
+
+
 class Replace(Fault):
     """A host comes back with an empty disk, and an operator repeats `ring replace` until it is accepted."""
 
@@ -209,7 +294,11 @@ KINDS = {
     "wrong-clock": WrongClock,
     "clock-leap": ClockLeap,
     "replace": Replace,
+    "boot-behind": BootBehind,
+    "unclean-election": UncleanElection,
 }
+# Each of these has a round to itself, because it needs certain nodes to run or to be off.
+RECOVERIES = {"boot-behind", "unclean-election"}
 EXCLUDED_PAIRS = (
     # Both set the same clocks.
     {"clock-leap", "wrong-clock"},
@@ -218,6 +307,21 @@ EXCLUDED_PAIRS = (
     # A new node cannot create its directory on a full disk, and rightly exits.
     {"full-disk", "replace"},
 )
+
+
+async def repeat(failure, action, *arguments):
+    """Repeats an action through outages, for as long as a check may take."""
+    last_error = "it has not returned"
+    try:
+        async with asyncio.timeout(PATIENCE_SECONDS):
+            while True:
+                try:
+                    return await action(*arguments)
+                except OUTAGES as error:
+                    last_error = error
+                    await asyncio.sleep(1)
+    except TimeoutError:
+        raise CommandFailed(f"{failure}: {last_error}") from None
 
 
 @contextlib.contextmanager
@@ -259,7 +363,7 @@ def draw_rounds(seed, kinds):
         deck = draw.sample(kinds, len(kinds))
         while deck:
             first = deck.pop()
-            partners = [kind for kind in deck if {first, kind} not in EXCLUDED_PAIRS][:1]
+            partners = [kind for kind in deck if {first, kind} not in EXCLUDED_PAIRS and RECOVERIES.isdisjoint((first, kind))][:1]
             deck = [kind for kind in deck if kind not in partners]
             faults = [KINDS[kind](draw, draw.choice(NODES)) for kind in (first, *partners)]
             yield Round(faults, gap_seconds=draw.uniform(0, 3), burst_seconds=draw.uniform(0.02, 0.3))

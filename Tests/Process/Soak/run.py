@@ -52,7 +52,6 @@ class Run:
         # The times of day from the start of each round's faults until `status` was in order again.
         self.disturbances = []
         self.is_disturbed = False
-        # The monotonic time at which the cluster was in order after all of its nodes had been down.
         # While it is set the loads do not pause, so that a fault meets requests in flight.
         self.burst = asyncio.Event()
         self._loads = {name: load(self) for name, load in LOADS.items() if name in options.loads}

@@ -34,6 +34,7 @@ class Lifetimes(Load):
     async def _await_expiry(self):
         self._count += 1
         key, began = f"short/{self._count}", time.monotonic()
+        outages = self.run.cluster.unnoticed_outages
         await self.client.put(key, 1, ttl=SHORT_SECONDS)
         latest = time.monotonic() + SHORT_SECONDS + CLOCK_TOLERANCE_SECONDS
         while True:
@@ -41,7 +42,7 @@ class Lifetimes(Load):
             asked = time.monotonic()
             if not (entry := await self.client.get(key)):
                 break
-            if asked > latest:
+            if asked > latest and outages == self.run.cluster.unnoticed_outages:
                 self.fail(f"{key} lives for {SHORT_SECONDS} s, and exists after {asked - began:.1f} s, until {entry.expires_at}")
                 return
         if (age := time.monotonic() - began) < SHORT_SECONDS - CLOCK_TOLERANCE_SECONDS:
