@@ -2,6 +2,7 @@ import Diagnosis
 import Logging
 import StormoClient
 import Synchronization
+import Wire
 
 /// Everything that the handlers of one gateway share.
 final class GatewayServices: Sendable {
@@ -56,8 +57,13 @@ final class GatewayServices: Sendable {
         sqsMoves = MoveTaskRunner(client: client, logger: context.logger)
         clusterView = SharedAnswer(maxAgeMs: 0) { try await ClusterAnswers(from: client, includesGroups: true) }
         health = HealthMonitor(client: client, maxAgeMs: limits.healthMs)
+        // Credentials expire as dated timers fire, so a brief leap of the clocks ends none.
+        let settledMs = { @Sendable in
+            let (leads, dayMs) = (client.leads, client.timeOfDayMs)
+            return dayMs.less(leads.unsettledMs(atMs: dayMs.less(-leads.leadMs)))
+        }
         self.accounts = AccountDirectory(
-            configured: configuration.users, maxAgeMs: limits.accountsMs, nowMs: { client.timeOfDayMs }, load: accounts)
+            configured: configuration.users, maxAgeMs: limits.accountsMs, nowMs: settledMs, load: accounts)
         passwords = PasswordChecker(waitingMax: limits.signInsWaitingMax, metrics: context.metrics)
         tokens = TokenService(
             lifetimeSeconds: configuration.tokenLifetimeSeconds, rememberedMax: limits.tokensRememberedMax

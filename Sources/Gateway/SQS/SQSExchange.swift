@@ -3,6 +3,7 @@ import Logging
 import NIOCore
 import StormoClient
 import Synchronization
+import Wire
 import WireTransport
 
 /// The steps of an ``Exchange`` that differ for SQS: the client is proved only by the whole request, and a form names its action only
@@ -70,8 +71,13 @@ final class SQSExchange: Sendable {
         let accounts = try state.withLock(\.lookup)?.get() ?? directory.allIfKnown
         if signature.keyID.hasPrefix(AccessKey.idPrefix) {
             guard let accounts else { return nil }
-            let nowMs = directory.nowMs()
-            if let token = accounts.token(ofAccessKey: signature.keyID, nowMs: nowMs), let key = token.accessKey {
+            if let token = accounts.token(ofAccessKey: signature.keyID, nowMs: directory.nowMs()),
+                let key = token.accessKey
+            {
+                // While a leap is on probation, this host's clock has its date, and a caller may have the one from before.
+                let leads = service.context.client.leads
+                let timeMs = service.context.client.timeOfDayMs.less(-leads.leadMs)
+                let nowMs = timeMs.less(timeMs < leads.settlesMs ? leads.previousLeadMs : leads.leadMs)
                 try signature.checkCoverage(
                     date: headers.fields[.amzDate] ?? "", hasTarget: headers.fields.contains(.amzTarget), nowMs: nowMs,
                     hostMs: SystemClock.wallMs)

@@ -21,6 +21,8 @@ final class ClockCluster {
     }
 
     static let stepMs: UInt64 = 100
+    /// The time within which all nodes learn of a step.
+    private static let gatheringMs: UInt64 = 2_000
 
     var hosts: [Host]
     /// The true time of day.
@@ -29,6 +31,8 @@ final class ClockCluster {
     private(set) var failures: [Failure] = []
     /// The least by which the cluster's time has been ahead of the true one. What was written then ends early by any rise.
     private var leastAheadMs: Int64?
+    /// The latest time that a starting node has brought along. The others step to it if that node has outlived them (ADR 50).
+    private var returnedMs: UInt64 = 0
     private var network: Dice
 
     init(count: Int, seed: UInt64) {
@@ -41,8 +45,7 @@ final class ClockCluster {
     func start(_ indexes: some Sequence<Int>) {
         for index in indexes {
             let host = hosts[index]
-            // A node that has outlived the others brings its time along (ADR 50).
-            leastAheadMs = leastAheadMs.map { max($0, Int64(host.floorMs) - Int64(trueMs)) }
+            returnedMs = max(returnedMs, host.floorMs)
             var clock = ClusterClock(
                 of: id(index), limits: limits, floorMs: host.oldFloorMs ?? host.floorMs,
                 isFloorAgreed: host.oldFloorMs == nil, leads: host.leads, at: clocks(of: index))
@@ -79,6 +82,7 @@ final class ClockCluster {
                     errorMs - time.settledLeadMs <= earlyMs, check,
                     "dates come \(errorMs - time.settledLeadMs) ms early on n\(index + 1)")
                 guard time.standing == .agreed else { continue }
+                if time.wallMs <= returnedMs + Self.gatheringMs { forgetDurations() }
                 hosts[index].leads = hosts[index].clock?.leads ?? LeadHistory()
                 require(
                     errorMs - (leastAheadMs ?? errorMs) <= 1_000, "duration",
