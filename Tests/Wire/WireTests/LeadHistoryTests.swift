@@ -24,6 +24,12 @@ import Wire
         #expect(leads.settledLeadMs(atMs: Self.startMs + Self.waitMs) == -9_000)
     }
 
+    @Test func `what happened under clocks that were ahead gets its true date, and what came before keeps its own`() {
+        let leads = history([(0, 3_600_000)])
+        #expect(leads.timeOfDayMs(ofClusterMs: Self.startMs - 60_000) == Self.startMs - 3_660_000)
+        #expect(leads.timeOfDayMs(ofClusterMs: Self.startMs - 4_000_000) == Self.startMs - 4_000_000)
+    }
+
     @Test func `every moment keeps its date through later outages, and the history is bounded`() {
         var random = SplitMix64(seed: 1)
         var (changes, leadMs) = ([(afterMs: UInt64, leadMs: Int64)](), Int64(0))

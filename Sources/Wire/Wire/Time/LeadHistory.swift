@@ -44,7 +44,12 @@ extension LeadHistory {
 
     /// The time of day that the cluster showed at one of its times, or will show if the lead stays.
     package func timeOfDayMs(ofClusterMs timeMs: UInt64) -> UInt64 {
-        timeMs.less(periods.last { $0.fromMs <= timeMs }?.leadMs ?? 0)
+        var (leadMs, dayMs) = (Int64(0), timeMs)
+        // A date that a later correction has taken back was wrong, so that correction's lead applies.
+        for period in periods where period.fromMs <= timeMs || period.dayMs <= dayMs && period.leadMs > leadMs {
+            (leadMs, dayMs) = (period.leadMs, timeMs.less(period.leadMs))
+        }
+        return dayMs
     }
 
     /// The cluster's time at a time of day. A date that was skipped gives the moment of the skip, and one that came twice the later time.
