@@ -180,8 +180,8 @@ let package = Package(
         library(
             "NodeShell", "Node/NodeShell",
             [
-                "Wire", "WireTransport", "Membership", "NodeCore", "NodeStorage", nioCore, nioPosix, logging, lifecycle,
-                deque,
+                "Wire", "WireTransport", "Certificates", "QueueCore", "Membership", "NodeCore", "NodeStorage", nioCore,
+                nioPosix, logging, lifecycle, deque,
             ]),
 
         // JSON: one parser and one writer for gateway, applications and commands.
@@ -243,7 +243,7 @@ let package = Package(
             "Commands", "Stormo/Commands", ofCommands + ["Diagnosis", "Gateway", "Telemetry", "WireProbe"]),
         library(
             "Backup", "Stormo/Backup",
-            ofCommands + ["Diagnosis", "Telemetry", "Gateway", "NodeCore", "NodeStorage", "QueueCore"]),
+            ofCommands + ["Certificates", "Diagnosis", "Telemetry", "Gateway", "NodeCore", "NodeStorage", "QueueCore"]),
         library("Bench", "Stormo/Bench", ofCommands + ["Telemetry", histogram]),
 
         // Stormo: configuration and composition of all processes. The program is its main function.

@@ -48,6 +48,8 @@ package struct GatewayConfiguration: Sendable {
     package var servesSQS = false
     /// The partitions of a queue that SQS creates.
     package var sqsPartitions = 4
+    /// What a `manage` grant permits.
+    package var managedTopics = ManagedTopicLimits()
     /// Bounds.
     package var limits = GatewayLimits()
 

@@ -79,6 +79,7 @@ package struct GatewayServer: Service {
                 if let audit = services.audit { tasks.addTask { await audit.run() } }
                 for work in services.extensions.flatMap(\.background) { tasks.addTask { await work() } }
                 tasks.addTask { await prepareTokens() }
+                tasks.addTask { await services.accounts.storeUses(in: services.client) }
                 tasks.addTask {
                     _ = try? await answer(.debug, "write ids are not offered yet") {
                         try await services.writeIDs.open()

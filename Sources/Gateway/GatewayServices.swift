@@ -58,10 +58,8 @@ final class GatewayServices: Sendable {
             configured: configuration.users, maxAgeMs: limits.accountsMs, nowMs: { client.timeOfDayMs }, load: accounts)
         passwords = PasswordChecker(waitingMax: limits.signInsWaitingMax, metrics: context.metrics)
         tokens = TokenService(
-            lifetimeSeconds: configuration.tokenLifetimeSeconds, rememberedMax: limits.tokensRememberedMax
-        ) { () async throws(ClientError) in
-            try await SigningKey.load(from: client)
-        }
+            lifetimeSeconds: configuration.tokenLifetimeSeconds, rememberedMax: limits.tokensRememberedMax,
+            maxAgeMs: limits.accountsMs, store: ClusterSessionStore(client: client))
         signIns = Mutex(SignInLimiter(countersMax: limits.signInCountersMax, logger: context.logger))
         audit = configuration.auditTopic.map {
             AuditTrail(topic: $0, gateway: configuration.name, client: client, logger: context.logger)
@@ -116,6 +114,7 @@ final class GatewayServices: Sendable {
             + GroupRoutes(services: self).routes + WatchRoutes(services: self).routes
             + ScheduleRoutes(services: self).routes
             + QueueRoutes(services: self).routes + QueueMessageRoutes(services: self).routes
+            + AccountRoutes(services: self).routes
             + ClusterRoutes(services: self).routes + PageRoutes(services: self).routes + extensions.flatMap(\.routes)
     }
 }

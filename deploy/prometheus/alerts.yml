@@ -42,6 +42,14 @@ groups:
           summary: A certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}.
           action: Run `stormo cert renew` and copy the files there; no restart is needed.
 
+      - alert: StormoTokenExpires
+        expr: min(stormo_token_valid_seconds) < 7 * 86400
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: A token expires in {{ $value | humanizeDuration }}.
+          action: Run `stormo doctor`, which names it, and then `stormo token rotate`.
+
       - alert: StormoRequestsSlow
         expr: >-
           histogram_quantile(0.99, sum by (operation, le)

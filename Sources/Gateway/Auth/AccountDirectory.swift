@@ -7,7 +7,7 @@ import WireTransport
 /// answer, the gateway goes by what it knew.
 final class AccountDirectory: Sendable {
     private let configured: [GatewayUser]
-    private let stored: SharedAnswer<Accounts>
+    private let stored: SharedAnswer<KnownAccounts>
     /// The time of day by which tokens and tickets expire.
     let nowMs: @Sendable () -> UInt64
 
@@ -18,8 +18,8 @@ final class AccountDirectory: Sendable {
     ) {
         self.configured = configured
         self.nowMs = nowMs
-        stored = SharedAnswer(maxAgeMs: maxAgeMs, keepsLast: true) {
-            do { return try await load() } catch let error as AccountError {
+        stored = SharedAnswer(maxAgeMs: maxAgeMs, keepsLast: true) { earlier in
+            do { return KnownAccounts(try await load(), after: earlier) } catch let error as AccountError {
                 throw ClientError.refused(.wrongVersion, "\(error)")
             }
         }
@@ -31,30 +31,37 @@ final class AccountDirectory: Sendable {
     /// Whether there is nobody who could sign in or show a token. Throws while that is not known.
     func isEmpty() async throws -> Bool {
         guard configured.isEmpty else { return false }
-        return try await stored.value().isEmpty
+        return try await stored.value().accounts.isEmpty
     }
 
     /// The same as far as nothing has to be asked for that; nil when it has.
     var isKnownEmpty: Bool? {
         guard configured.isEmpty else { return false }
-        return stored.known.map(\.isEmpty)
+        return stored.known?.accounts.isEmpty
     }
 
     /// The cluster's accounts.
-    func all() async throws -> Accounts { try await stored.value() }
+    func all() async throws -> KnownAccounts { try await stored.value() }
 
     /// The same; nil if the cluster has to be asked.
-    var allIfKnown: Accounts? { stored.known }
+    var allIfKnown: KnownAccounts? { stored.known }
+
+    /// Stores the last uses of tokens until the task is cancelled.
+    func storeUses(in client: StormoClient) async {
+        while (try? await Task.sleep(for: .seconds(1))) != nil {
+            for use in (stored.latest?.uses ?? [:]).values { await use.store(in: client) }
+        }
+    }
 
     /// The user of a name; nil when there is none.
     func user(_ name: String) async throws -> GatewayUser? {
         if let user = configured.first(where: { $0.name == name }) { return user }
-        return try await stored.value().user(name)
+        return try await stored.value().accounts.user(name)
     }
 
     /// The program's token of a name; nil if there is none or it has expired.
     func token(named name: String) async throws -> Accounts.Token? {
-        try await stored.value().tokens.first { $0.name == name && !$0.isExpired(nowMs: nowMs()) }
+        try await stored.value().accounts.tokens.first { $0.name == name && !$0.isExpired(nowMs: nowMs()) }
     }
 
     /// What a program's token shows, as far as nothing has to be asked for that; nil when it has.

@@ -8,24 +8,38 @@ extension Accounts {
     /// Gateways before 0.4.0 ignore access keys, and their commands erase them.
     package static let accessKeysFormat = StoredFormat("access keys", feature: .fourthRelease, roles: [.gateway])
 
-    private var hasGrants: Bool {
-        users.contains { $0.grants != nil } || tokens.contains { $0.identity.grants != nil }
+    /// Gateways before 0.5.0 ignore these, and their commands erase them.
+    private static let verbsFormat = StoredFormat(
+        "grants to publish, view or manage", feature: .fifthRelease, roles: [.gateway])
+    private static let overlapsFormat = StoredFormat("overlaps of tokens", feature: .fifthRelease, roles: [.gateway])
+
+    /// The formats of later releases that the document uses.
+    private var formats: Set<StoredFormat> {
+        let grants = users.compactMap(\.grants) + tokens.compactMap(\.identity.grants)
+        var formats: Set<StoredFormat> = grants.isEmpty ? [] : [Self.grantsFormat]
+        if grants.contains(where: { $0.all.contains { $0.verb.kinds != nil } }) { formats.insert(Self.verbsFormat) }
+        if tokens.contains(where: { $0.previous != nil }) { formats.insert(Self.overlapsFormat) }
+        return formats
     }
 
-    /// Changes the accounts, and refuses the cluster's first grants while a gateway is too old for them. `change` may run several times.
+    /// Changes the accounts, and refuses a format's first use while a gateway is too old for it. `change` may run several times.
     package static func changeInUpgradeOrder<Value>(
         in client: StormoClient, _ change: (inout Accounts) throws(AccountError) -> Value
     ) async throws -> Value {
-        var refusal: ClientError?
-        do { try await client.require(grantsFormat) } catch { refusal = error }
-        let value = try await Self.change(in: client) { accounts throws(AccountError) -> Value? in
-            var changed = accounts
-            let value = try change(&changed)
-            guard refusal == nil || accounts.hasGrants || !changed.hasGrants else { return nil }
-            accounts = changed
-            return value
+        var permitted: Set<StoredFormat> = []
+        while true {
+            var wanted: Set<StoredFormat> = []
+            let value = try await Self.change(in: client) { accounts throws(AccountError) -> Value? in
+                var changed = accounts
+                let value = try change(&changed)
+                wanted = changed.formats.subtracting(accounts.formats).subtracting(permitted)
+                guard wanted.isEmpty else { return nil }
+                accounts = changed
+                return value
+            }
+            if let value { return value }
+            for format in wanted.sorted(by: { $0.name < $1.name }) { try await client.require(format) }
+            permitted.formUnion(wanted)
         }
-        guard let value else { throw refusal ?? ClientError.closed }
-        return value
     }
 }

@@ -10,19 +10,36 @@ package struct Accounts: Sendable, Hashable {
     package struct Token: Sendable, Hashable {
         /// Its name and what it permits.
         package fileprivate(set) var identity: Identity
-        /// When it was made, in milliseconds since 1970.
-        package let createdMs: UInt64
+        /// When it was made or last rotated, in milliseconds since 1970.
+        package fileprivate(set) var createdMs: UInt64
         /// When it ends; nil: never.
-        package let expiresMs: UInt64?
+        package fileprivate(set) var expiresMs: UInt64?
         /// The token itself is not kept.
-        fileprivate let digest: [UInt8]
+        fileprivate(set) var digest: [UInt8]
         /// Nil for a token that cannot use SQS.
-        package let accessKey: AccessKey?
+        package fileprivate(set) var accessKey: AccessKey?
+        /// The secrets from before the last rotation, if that had an overlap.
+        package fileprivate(set) var previous: PreviousSecret?
 
         package var name: String { identity.name }
 
         /// Whether it has ended.
         package func isExpired(nowMs: UInt64) -> Bool { expiresMs.map { $0 <= nowMs } ?? false }
+    }
+
+    /// A token's text and access key that stay valid for a while after a rotation.
+    package struct PreviousSecret: Sendable, Hashable {
+        let digest: [UInt8]
+        let accessKey: AccessKey?
+        /// The end of the overlap, in milliseconds since 1970.
+        package let untilMs: UInt64
+    }
+
+    /// Where a secret that is valid now was found.
+    struct Match {
+        /// In ``tokens``.
+        let index: Int
+        let isPrevious: Bool
     }
 
     /// People, by name.
@@ -37,6 +54,13 @@ package struct Accounts: Sendable, Hashable {
     /// The shortest password, in characters: long ones are worth more than odd ones (NIST SP 800-63B).
     package static let passwordCharactersMin = 12
 
+    /// A token's lifetime, in milliseconds.
+    package static let lifetimeMsRange: ClosedRange<UInt64> = 1_000...100 * 365 * 86_400_000
+    /// How long a rotated token's old secrets stay valid, in milliseconds.
+    package static let overlapMsRange: ClosedRange<UInt64> = 0...30 * 86_400_000
+    /// Enough for a deployment.
+    package static let overlapMsDefault: UInt64 = 3_600_000
+
     private static let tokenPrefix = "stormo_"
     private static let version = 1
 
@@ -49,18 +73,36 @@ package struct Accounts: Sendable, Hashable {
     /// Whether a text has the form of a token that programs show.
     static func isToken(_ text: String) -> Bool { text.hasPrefix(tokenPrefix) }
 
-    /// Whom a token stands for; nil for one that is unknown or has ended.
-    func identity(ofToken text: String, nowMs: UInt64) -> Identity? {
+    /// Finds a token by its text; nil for one that is unknown or has ended.
+    func match(token text: String, nowMs: UInt64) -> Match? {
         let digest = Self.digest(text)
-        guard let token = tokens.first(where: { ConstantTime.areEqual($0.digest, digest) }),
-            !token.isExpired(nowMs: nowMs)
-        else { return nil }
-        return token.identity
+        return match(nowMs: nowMs) { stored, _ in ConstantTime.areEqual(stored, digest) }
     }
 
-    /// Nil if the key is unknown or its token has expired.
-    func token(ofAccessKey id: String, nowMs: UInt64) -> Token? {
-        tokens.first { $0.accessKey?.id == id && !$0.isExpired(nowMs: nowMs) }
+    /// The same by the id of its access key.
+    func match(accessKey id: String, nowMs: UInt64) -> Match? { match(nowMs: nowMs) { _, key in key?.id == id } }
+
+    private func match(nowMs: UInt64, where fits: ([UInt8], AccessKey?) -> Bool) -> Match? {
+        if let index = tokens.firstIndex(where: { fits($0.digest, $0.accessKey) }) {
+            return tokens[index].isExpired(nowMs: nowMs) ? nil : Match(index: index, isPrevious: false)
+        }
+        return tokens.firstIndex { $0.previous.map { nowMs < $0.untilMs && fits($0.digest, $0.accessKey) } ?? false }
+            .map { Match(index: $0, isPrevious: true) }
+    }
+
+    /// Whom a token stands for; nil for one that is unknown or has ended.
+    func identity(ofToken text: String, nowMs: UInt64) -> Identity? {
+        match(token: text, nowMs: nowMs).map { tokens[$0.index].identity }
+    }
+
+    /// Whether a user, or a token that has not expired, has the role `admin`.
+    func hasAdministrator(nowMs: UInt64) -> Bool {
+        users.contains { $0.role == .admin }
+            || tokens.contains { $0.identity.role == .admin && !$0.isExpired(nowMs: nowMs) }
+    }
+
+    private static func randomToken() -> String {
+        tokenPrefix + Base64URL.encode((0..<32).map { _ in UInt8.random(in: .min ... .max) })
     }
 
     private static func digest(_ token: String) -> [UInt8] {
@@ -136,9 +178,7 @@ extension Accounts {
         try Self.check(grants)
         if let expired = tokenToDisplace(nowMs: nowMs) { try removeToken(expired) }
         guard tokens.count < Self.entriesMax else { throw .tooMany("tokens") }
-        var generator = SystemRandomNumberGenerator()
-        let bytes = (0..<32).map { _ in UInt8.random(in: .min ... .max, using: &generator) }
-        let text = Self.tokenPrefix + Base64URL.encode(bytes)
+        let text = Self.randomToken()
         tokens.append(
             Token(
                 identity: Identity(name: name, role: role, grants: grants), createdMs: nowMs,
@@ -146,6 +186,39 @@ extension Accounts {
                 digest: Self.digest(text), accessKey: accessKey))
         tokens.sort { $0.name < $1.name }
         return text
+    }
+
+    /// Gives a token a new text and access key, and returns them. The present ones stay valid for `overlapMs`, but not beyond their
+    /// expiry, and those of an earlier rotation end at once. The token's lifetime starts again.
+    package mutating func rotateToken(
+        _ name: String, overlapMs: UInt64, nowMs: UInt64
+    ) throws(AccountError) -> (text: String, token: Token) {
+        let index = try index(ofToken: name)
+        let (old, text) = (tokens[index], Self.randomToken())
+        var token = old
+        token.createdMs = max(nowMs, old.createdMs + 1)
+        token.expiresMs = old.expiresMs.map { token.createdMs + $0 - min($0, old.createdMs) }
+        (token.digest, token.accessKey) = (Self.digest(text), old.accessKey.map { _ in .random() })
+        let untilMs = min(nowMs + overlapMs, old.expiresMs ?? .max)
+        token.previous =
+            untilMs > nowMs ? PreviousSecret(digest: old.digest, accessKey: old.accessKey, untilMs: untilMs) : nil
+        tokens[index] = token
+        return (text, token)
+    }
+
+    /// Replaces the role or the grants of the token that `identity` names.
+    mutating func setRights(ofToken identity: Identity) throws(AccountError) {
+        try Self.check(identity.grants)
+        tokens[try index(ofToken: identity.name)].identity = identity
+    }
+
+    /// Adds a user, or replaces the one of that name.
+    mutating func put(_ user: GatewayUser) throws(AccountError) {
+        try Self.check(name: user.name)
+        try Self.check(user.grants)
+        let others = users.filter { $0.name != user.name }
+        guard others.count < Self.entriesMax else { throw .tooMany("users") }
+        users = (others + [user]).sorted { $0.name < $1.name }
     }
 
     /// The name of the token that expired first; nil if none has, or the list has room.
@@ -211,6 +284,8 @@ package enum AccountError: Error, Sendable, Hashable, CustomStringConvertible {
     /// Grants were to be added to or removed from an account that has a role.
     case hasRole(Identity)
     case lacksGrant(Grant, Identity)
+    /// The change would leave no account that can manage accounts over HTTP.
+    case lastAdministrator
     /// The document is of a later version, or damaged.
     case unreadable
 
@@ -231,6 +306,7 @@ package enum AccountError: Error, Sendable, Hashable, CustomStringConvertible {
             "'\(identity.name)' has the role \(identity.roleName) and no grants: allow --replace gives it grants in place of the role"
         case .lacksGrant(let grant, let identity):
             "'\(identity.name)' has no grant \(grant): it has \(identity.grants?.summary ?? "none")"
+        case .lastAdministrator: "that would leave no administrator: add another one first"
         case .unreadable: "the list of users was written by a later version: use that one"
         }
     }
@@ -260,8 +336,14 @@ extension Accounts {
                 Token(
                     identity: Identity(name: name, role: role, grants: Self.grants(of: token, role)),
                     createdMs: created, expiresMs: token["expires_ms"]?.whole, digest: digest,
-                    accessKey: Self.accessKey(of: token)))
+                    accessKey: Self.accessKey(of: token), previous: token["previous"].flatMap(Self.previous)))
         }
+    }
+
+    private static func previous(_ value: JSONValue) -> PreviousSecret? {
+        guard let digest = value["digest"]?.text.flatMap({ Hex.bytes($0) }), let untilMs = value["until_ms"]?.whole
+        else { return nil }
+        return PreviousSecret(digest: digest, accessKey: accessKey(of: value), untilMs: untilMs)
     }
 
     private static func accessKey(of token: JSONValue) -> AccessKey? {
@@ -303,9 +385,13 @@ extension Accounts {
                         $0.member("digest", Hex.text(token.digest))
                         $0.member("created_ms", token.createdMs)
                         if let expiresMs = token.expiresMs { $0.member("expires_ms", expiresMs) }
-                        if let key = token.accessKey {
-                            $0.member("access_key_id", key.id)
-                            $0.member("secret_access_key", key.secret)
+                        $0.members(of: token.accessKey)
+                        guard let previous = token.previous else { return }
+                        $0.name("previous")
+                        $0.object {
+                            $0.member("digest", Hex.text(previous.digest))
+                            $0.member("until_ms", previous.untilMs)
+                            $0.members(of: previous.accessKey)
                         }
                     }
                 }
@@ -332,13 +418,22 @@ extension Accounts {
                 result = .success(try change(&accounts))
                 let bytes = accounts.bytes
                 guard bytes.count <= WireLimits.valueBytesMax else { throw .tooLarge }
-                return .set(bytes)
+                return bytes == (present?.value ?? Accounts().bytes) ? .keep : .set(bytes)
             } catch {
                 result = .failure(error)
                 return .keep
             }
         }
         return try result.get()
+    }
+}
+
+extension JSONWriter {
+    /// Writes an access key with its secret; nothing for nil.
+    mutating func members(of key: AccessKey?) {
+        guard let key else { return }
+        member("access_key_id", key.id)
+        member("secret_access_key", key.secret)
     }
 }
 

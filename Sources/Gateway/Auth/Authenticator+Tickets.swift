@@ -10,7 +10,7 @@ extension Authenticator {
         let ticket = StreamTicket(
             kind: kind, name: call.identity.name, expiresMs: min(endMs ?? .max, accounts.nowMs() + lifetimeMs))
         guard let account = try await account(of: ticket) else { throw Problem.forbidden("\(ticket.name) was removed") }
-        let key = try await tokens.signingKey()
+        let key = try await tokens.signingKeys()[0]
         return (ticket.text(for: target, generation: account.generation, key: key), ticket.expiresMs)
     }
 
@@ -19,9 +19,11 @@ extension Authenticator {
         guard let ticket = StreamTicket(unverified: presented.text), accounts.nowMs() < ticket.expiresMs,
             let account = try await account(of: ticket)
         else { return .invalidTicket }
-        let key = try await tokens.signingKey()
-        let expected = ticket.text(for: presented.target, generation: account.generation, key: key)
-        return ConstantTime.areEqual(presented.text, expected) ? account.credential : .invalidTicket
+        let isSigned = try await tokens.signingKeys().contains { key in
+            let expected = ticket.text(for: presented.target, generation: account.generation, key: key)
+            return ConstantTime.areEqual(presented.text, expected)
+        }
+        return isSigned ? account.credential : .invalidTicket
     }
 
     private func issuer(of call: Call) async throws -> (StreamTicket.AccountKind, endMs: UInt64?) {
@@ -32,8 +34,10 @@ extension Authenticator {
         else { return (.anonymous, nil) }
         if case .adminToken? = shown(in: headers) { return (.adminToken, nil) }
         if Accounts.isToken(text) {
-            let token = try await accounts.token(named: call.identity.name)
-            return (.token, token?.expiresMs)
+            let known = try await accounts.all().accounts
+            guard let match = known.match(token: text, nowMs: accounts.nowMs()) else { return (.anonymous, nil) }
+            let token = known.tokens[match.index]
+            return (.token, match.isPrevious ? token.previous?.untilMs : token.expiresMs)
         }
         let session = try await tokens.session(in: text, now: accounts.now)
         return (.user, UInt64(clamping: session?.expires ?? 0) * 1_000)

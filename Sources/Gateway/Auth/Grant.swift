@@ -1,21 +1,44 @@
 import Wire
 
-/// Permission to read or write the resources of one kind that have a name, or a name with a prefix: `read|write:KIND:NAME[*]`.
+/// Permission to use the resources of one kind that have a name, or a name with a prefix: `VERB:KIND:NAME[*]`.
 /// Names are compared byte by byte, as the cluster compares them.
 package struct Grant: Sendable, Hashable, CustomStringConvertible {
-    /// The highest access that it permits.
-    let access: Access
+    /// The first word of a grant.
+    enum Verb: String, Sendable, CaseIterable {
+        case read, write, publish, view, manage
+
+        /// The kinds that it applies to; nil for all.
+        var kinds: [String]? {
+            switch self {
+            case .read, .write: nil
+            case .publish: [ResourceKind.topic.name]
+            case .view, .manage: [ResourceKind.topic.name, ResourceKind.queue.name]
+            }
+        }
+    }
+
+    let verb: Verb
     /// Nil for every kind.
     let kind: String?
     let names: NamePattern
 
     /// `read:*:*`, which also opens the views of the whole cluster.
-    package static let readEverything = Grant(access: .read, kind: nil, names: .init(bytes: [], isPrefix: true))
+    package static let readEverything = Grant(verb: .read, kind: nil, names: .init(bytes: [], isPrefix: true))
 
-    package var description: String { "\(access.word):\(kind ?? "*"):\(names)" }
+    package var description: String { "\(verb.rawValue):\(kind ?? "*"):\(names)" }
 
     func applies(to access: Access, _ kind: ResourceKind) -> Bool {
-        access <= self.access && (self.kind ?? kind.name) == kind.name
+        permits(access) && (self.kind ?? kind.name) == kind.name
+    }
+
+    private func permits(_ access: Access) -> Bool {
+        switch verb {
+        case .read: access == .view || access == .read || access == .consume && kind != nil
+        case .write: access != .manage || kind == ResourceKind.queue.name
+        case .publish: access == .publish
+        case .view: access == .view
+        case .manage: access == .view || access == .manage
+        }
     }
 }
 
@@ -24,10 +47,15 @@ extension Grant {
     init(_ text: String) throws(GrantError) {
         let parts = text.utf8.split(separator: UInt8(ascii: ":"), maxSplits: 2, omittingEmptySubsequences: false)
         guard parts.count == 3 else {
-            throw GrantError(text, "expected read:KIND:NAME or write:KIND:NAME, as in write:key:billing/*")
+            throw GrantError(text, "expected VERB:KIND:NAME, as in write:key:billing/*")
         }
         let (word, kind) = (String(decoding: parts[0], as: UTF8.self), String(decoding: parts[1], as: UTF8.self))
-        guard word == "read" || word == "write" else { throw GrantError(text, "it must begin with read or write") }
+        guard let verb = Verb(rawValue: word) else {
+            throw GrantError(text, "it must begin with one of \(Verb.allCases.map(\.rawValue).joined(separator: ", "))")
+        }
+        if let kinds = verb.kinds, !kinds.contains(kind) {
+            throw GrantError(text, "the kind after \(word) must be \(kinds.joined(separator: " or "))")
+        }
         if kind == "*" {
             guard text == Self.readEverything.description else {
                 throw GrantError(text, "the only grant for every kind is \(Self.readEverything)")
@@ -43,13 +71,14 @@ extension Grant {
         guard name.count <= WireLimits.keyBytesMax else {
             throw GrantError(text, "the name has \(name.count) bytes, expected at most \(WireLimits.keyBytesMax)")
         }
-        self.init(access: word == "read" ? .consume : .write, kind: kind, names: .init(bytes: name, isPrefix: isPrefix))
+        self.init(verb: verb, kind: kind, names: .init(bytes: name, isPrefix: isPrefix))
     }
 
     /// Parses a grant that an administrator typed: its kind must be one of `kinds`, and its name possible for that kind.
     package init(_ text: String, kinds: [ResourceKind]) throws(GrantError) {
         let words = text.split { $0 == "," || $0 == ";" || $0.isWhitespace }
-        guard !words.dropFirst().contains(where: { $0.hasPrefix("read:") || $0.hasPrefix("write:") }) else {
+        let starts = Verb.allCases.map { "\($0.rawValue):" }
+        guard !words.dropFirst().contains(where: { starts.contains(where: $0.hasPrefix) }) else {
             throw GrantError(text, "it looks like several grants; give each one separately")
         }
         guard text.last?.isWhitespace != true else { throw GrantError(text, "it ends with white space") }

@@ -30,9 +30,10 @@ package struct Grants: Sendable, Hashable {
         all.contains { $0.applies(to: access, kind) && $0.names.covers(names) }
     }
 
-    /// Whether one grant permits reading this resource.
+    /// Whether one grant permits reading this resource. A peek reads a queue's messages.
     package func reads(_ kind: ResourceKind, _ name: String) -> Bool {
-        covers(.read, kind, NamePattern(bytes: Array(name.utf8), isPrefix: false))
+        let access = kind.name == ResourceKind.queue.name ? Access.view : .read
+        return covers(access, kind, NamePattern(bytes: Array(name.utf8), isPrefix: false))
     }
 
     /// The readable names that begin with `prefix`, as patterns that do not overlap, in byte order.

@@ -19,6 +19,16 @@ final class PasswordChecker: Sendable {
 
     /// Whether this is the user's password. It takes as long when there is no such user.
     func check(_ user: GatewayUser?, password: String) async throws(Problem) -> Bool {
+        let matches = try await inTurn { (user?.password ?? Self.decoy)?.matches(password) ?? false }
+        return matches && user != nil
+    }
+
+    /// See ``Accounts/hash(_:of:)``.
+    func hash(_ password: String, of name: String) async throws -> PasswordHash {
+        try await inTurn { Result { try Accounts.hash(password, of: name) } }.get()
+    }
+
+    private func inTurn<Value: Sendable>(_ work: @escaping @Sendable () -> Value) async throws(Problem) -> Value {
         let isTaken = waiting.withLock { waiting in
             guard waiting < waitingMax else { return false }
             waiting += 1
@@ -29,12 +39,6 @@ final class PasswordChecker: Sendable {
             throw .overloaded("too many people are signing in at once")
         }
         defer { waiting.withLock { $0 -= 1 } }
-        let matches = await withCheckedContinuation { continuation in
-            queue.async {
-                let hash = user?.password ?? Self.decoy
-                continuation.resume(returning: hash?.matches(password) ?? false)
-            }
-        }
-        return matches && user != nil
+        return await withCheckedContinuation { continuation in queue.async { continuation.resume(returning: work()) } }
     }
 }

@@ -34,17 +34,26 @@ package struct ResourceKind: Sendable {
     /// The kinds of every gateway, whatever its applications.
     package static let builtIn = [key, topic, queue, lock, schedule]
 
+    /// The access that shows a resource in a listing.
+    var listing: Access { name == Self.topic.name || name == Self.queue.name ? .view : .read }
+
     private static let plainName = "letters, digits, '_', '-' or '.'"
 }
 
-/// What a request does to a resource. Each level includes the lower ones.
-package enum Access: Sendable, Hashable, Comparable {
+/// What a request does to a resource. ``Grant/Verb`` says which grants permit it.
+package enum Access: Sendable, Hashable, CaseIterable {
+    /// Describes a topic or a queue, or peeks at a queue's messages.
+    case view
     /// Changes nothing.
     case read
     /// Receives and settles a queue's messages. A `read` grant that names the kind permits it; `read:*:*` does not.
     case consume
+    /// Adds records to a topic.
+    case publish
     case write
+    /// Creates, changes or deletes a topic or a queue.
+    case manage
 
     /// The first word of the weakest grant that permits it.
-    var word: String { self == .write ? "write" : "read" }
+    var word: String { self == .consume ? "read" : "\(self)" }
 }

@@ -3,7 +3,7 @@ package import JSON
 /// A route's declaration of the resources that it touches. It alone decides what a client with grants may do there; the route's role
 /// applies to all other clients. A route without a declaration is refused to clients with grants.
 ///
-///     Route(.get, "/queues/{name}", .client, .readQueue, touches: .path(.read, .queue, "name"), describe)
+///     Route(.get, "/queues/{name}", .client, .readQueue, touches: .path(.view, .queue, "name"), describe)
 ///     Route(.post, "/lock/renew", .operator, .renewLock, touches: .body(.write, .lock, "name"), renew)
 ///
 /// The gateway checks the named resources before it runs the handler or replays a stored response. A handler that touches further
@@ -39,7 +39,7 @@ package enum Resources: Sendable {
     var subject: (access: Access, kind: ResourceKind)? {
         switch self {
         case .closed, .everything, .eachEntry, .ofStream: nil
-        case .filtered(let kind): (.read, kind)
+        case .filtered(let kind): (kind.listing, kind)
         case .all(let access, let kind), .eachChecked(let access, let kind), .path(let access, let kind, _),
             .query(let access, let kind, _), .queryPrefix(let access, let kind, _), .body(let access, let kind, _),
             .bodyNames(let access, let kind, _):
@@ -71,7 +71,7 @@ package enum Resources: Sendable {
         case .queryPrefix(let access, let kind, let name):
             try identity.require(access, kind, prefix: call.query[name] ?? "")
         case .eachEntry, .ofStream: break
-        case .filtered(let kind): try requireAny(.read, kind, of: identity, grants)
+        case .filtered(let kind): try requireAny(kind.listing, kind, of: identity, grants)
         case .body(let access, let kind, _), .bodyNames(let access, let kind, _), .eachChecked(let access, let kind):
             try requireAny(access, kind, of: identity, grants)
         }

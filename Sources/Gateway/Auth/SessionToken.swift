@@ -11,6 +11,8 @@ struct SessionToken: Sendable, Hashable {
     let issued: Int64
     /// When it ends, in seconds since 1970.
     let expires: Int64
+    /// Makes the text differ from that of another sign-in in the same second. It is not read back.
+    var id: String?
 
     /// Names this kind of token among others that the same key might sign one day.
     private static let issuer = "stormo"
@@ -31,6 +33,7 @@ struct SessionToken: Sendable, Hashable {
             $0.member("role", role)
             $0.member("iat", issued)
             $0.member("exp", expires)
+            if let id { $0.member("jti", id) }
         }
         let text = Base64URL.encode(header.bytes) + "." + Base64URL.encode(payload.bytes)
         return text + "." + Base64URL.encode(Digests.hmacSHA256(Array(text.utf8), key: key))

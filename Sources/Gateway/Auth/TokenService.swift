@@ -1,55 +1,89 @@
 import FoundationEssentials
 import StormoClient
+import Wire
+import WireTransport
 
-/// Makes and checks the tokens of `/login`.
+/// Makes, checks and ends the tokens of `/login`.
 actor TokenService {
-    private let loadKey: @Sendable () async throws(ClientError) -> [UInt8]
+    private struct Checked {
+        let token: SessionToken
+        var isEnded: Bool
+        /// By the monotonic clock.
+        var atMs: UInt64
+    }
+
+    /// How long the mark of a sign-out outlives its session, for gateways whose clocks are late.
+    private static let endMarginMs: UInt64 = 60_000
+
+    private let store: any SessionStore
     private let lifetimeSeconds: Int
     private let rememberedMax: Int
-    private var key: [UInt8]?
-    private var remembered: [String: SessionToken] = [:]
+    private let maxAgeMs: UInt64
+    private var key: SigningKey?
+    private var remembered: [String: Checked] = [:]
 
-    /// Tokens signed with the key that `loadKey` gives; it is asked until it has given one.
-    init(
-        lifetimeSeconds: Int, rememberedMax: Int, loadKey: @escaping @Sendable () async throws(ClientError) -> [UInt8]
-    ) {
+    /// Checks a session again after `maxAgeMs`: so long it can outlive a sign-out elsewhere, or its secret.
+    init(lifetimeSeconds: Int, rememberedMax: Int, maxAgeMs: UInt64, store: any SessionStore) {
         self.lifetimeSeconds = lifetimeSeconds
         self.rememberedMax = rememberedMax
-        self.loadKey = loadKey
+        self.maxAgeMs = maxAgeMs
+        self.store = store
     }
 
     /// Fetches the signing key, when that has not been done.
-    func prepare() async throws(ClientError) { _ = try await signingKey() }
+    func prepare() async throws(ClientError) { _ = try await signingKeys() }
 
-    func signingKey() async throws(ClientError) -> [UInt8] {
-        if let key { return key }
-        let loaded = try await loadKey()
+    /// The keys of the accepted secrets. The first one signs.
+    func signingKeys() async throws(ClientError) -> [[UInt8]] {
+        let loaded = if let key { key } else { try await store.signingKey() }
         key = loaded
-        return loaded
+        return store.secrets.map(loaded.key)
     }
 
     /// A token for a user.
     func issue(to user: GatewayUser, now: Date = Date()) async throws(ClientError) -> String {
         let issued = Int64(now.timeIntervalSince1970)
         let token = SessionToken(
-            name: user.name, role: user.role.name, issued: issued, expires: issued + Int64(lifetimeSeconds))
-        return token.signed(with: try await signingKey())
+            name: user.name, role: user.role.name, issued: issued, expires: issued + Int64(lifetimeSeconds),
+            id: Hex.fixed(UInt64.random(in: .min ... .max)))
+        return token.signed(with: try await signingKeys()[0])
     }
 
-    /// What a good token says; nil for a token that is not good.
+    /// What a good token says; nil for a token that is not good. While the cluster does not answer, a session that is not known to
+    /// be signed out holds, so that operators can still open the cluster's page.
     func session(in text: String, now: Date = Date()) async throws(ClientError) -> SessionToken? {
-        let nowSeconds = Int64(now.timeIntervalSince1970)
+        let (nowSeconds, nowMs) = (Int64(now.timeIntervalSince1970), SystemClock.monotonicMs)
         if let known = remembered[text] {
-            if known.expires > nowSeconds { return known }
+            guard known.token.expires > nowSeconds, !known.isEnded else { return nil }
+            if nowMs < known.atMs + maxAgeMs { return known.token }
+            // Concurrent requests go by the last result.
+            remembered[text]?.atMs = nowMs
+        }
+        guard SessionToken.hasForm(text) else { return nil }
+        let keys = try await signingKeys()
+        guard let token = keys.compactMap({ SessionToken(text, signedWith: $0) }).first, token.expires > nowSeconds
+        else {
             remembered[text] = nil
             return nil
         }
-        guard SessionToken.hasForm(text) else { return nil }
-        guard let token = SessionToken(text, signedWith: try await signingKey()), token.expires > nowSeconds else {
-            return nil
-        }
-        if remembered.count >= rememberedMax { remembered.removeAll(keepingCapacity: true) }
-        remembered[text] = token
-        return token
+        let isStored = (try? await store.isEnded(Self.digest(text))) ?? false
+        let isEnded = isStored || remembered[text]?.isEnded == true
+        if remembered.count >= rememberedMax, remembered[text] == nil { remembered.removeAll(keepingCapacity: true) }
+        remembered[text] = Checked(token: token, isEnded: isEnded, atMs: SystemClock.monotonicMs)
+        return isEnded ? nil : token
+    }
+
+    /// Ends a session at every gateway. Any other text is ignored.
+    func end(_ text: String, now: Date = Date()) async throws(ClientError) {
+        guard let token = try await session(in: text, now: now) else { return }
+        let leftMs = UInt64(clamping: token.expires - Int64(now.timeIntervalSince1970)) * 1_000
+        try await store.end(Self.digest(text), forMs: leftMs + Self.endMarginMs)
+        remembered[text]?.isEnded = true
+    }
+
+    /// Of the signed part only, because base 64 can spell one signature in several ways.
+    private static func digest(_ text: String) -> String {
+        let signed = text.utf8[..<(text.utf8.lastIndex(of: UInt8(ascii: ".")) ?? text.endIndex)]
+        return Hex.text(Digests.hmacSHA256(Array(signed), key: Array("stormo session".utf8)))
     }
 }

@@ -11,15 +11,23 @@ final class SharedAnswer<Value: Sendable>: Sendable {
 
     private let maxAgeMs: UInt64
     private let keepsLast: Bool
-    private let find: @Sendable () async throws -> Value
+    private let find: @Sendable (_ earlier: Value?) async throws -> Value
     private let state = Mutex(State())
 
     /// Repeats an answer for `maxAgeMs`, and with `keepsLast` for as long as no other one can be found.
-    init(maxAgeMs: UInt64, keepsLast: Bool = false, _ find: @escaping @Sendable () async throws -> Value) {
+    convenience init(maxAgeMs: UInt64, keepsLast: Bool = false, _ find: @escaping @Sendable () async throws -> Value) {
+        self.init(maxAgeMs: maxAgeMs, keepsLast: keepsLast, updating: { _ in try await find() })
+    }
+
+    /// The same for an answer that builds on the one before.
+    init(maxAgeMs: UInt64, keepsLast: Bool, updating find: @escaping @Sendable (Value?) async throws -> Value) {
         self.maxAgeMs = maxAgeMs
         self.keepsLast = keepsLast
         self.find = find
     }
+
+    /// The last answer, however old.
+    var latest: Value? { state.withLock { $0.last?.value } }
 
     /// The answer where it need not be found; nil otherwise.
     var known: Value? {
@@ -32,12 +40,12 @@ final class SharedAnswer<Value: Sendable>: Sendable {
         let nowMs = SystemClock.monotonicMs
         let (known, finding) = state.withLock { state -> (Value?, Task<Value, any Error>?) in
             if let last = state.last, nowMs < last.atMs + maxAgeMs { return (last.value, nil) }
-            let task = state.finding ?? Task { try await find() }
+            let task = state.finding ?? Task { [earlier = state.last?.value] in try await find(earlier) }
             state.finding = task
             return (nil, task)
         }
         if let known { return known }
-        guard let finding else { return try await find() }
+        guard let finding else { return try await find(latest) }
         defer { state.withLock { if $0.finding == finding { $0.finding = nil } } }
         let value: Value
         do { value = try await finding.value } catch {

@@ -221,6 +221,15 @@ extension Operation {
         parameters: [queueName],
         answers: [.empty("the messages were dropped"), unknownQueue, topicDeleted, invalidQueue])
 
+    static let seekQueue = Operation(
+        "seekQueue", .queues, "Moves a queue to a position, from which every record is delivered afresh.",
+        details: "A client with grants also needs `read` for the queue's topic.",
+        parameters: [queueName], body: .seek().example(#"{"to":"earliest"}"#),
+        answers: [
+            .json(.object([.required("topic", .text), .required("positions", .list(.position))])), unknownQueue,
+            topicDeleted, invalidQueue,
+        ])
+
     static let receiveMessages = Operation(
         "receiveMessages", .queues, "Takes messages. Each is delivered again unless it is settled before its deadline.",
         details:

@@ -17,7 +17,7 @@ extension Route {
             "Grant: \(grant(access, kind, "NAME")) for each \(kind.name)."
         case .eachEntry: "Each entry needs the grant of its own route."
         case .ofStream: "It needs the grant of the stream."
-        case .filtered(let kind): "With grants, it shows only what \(grant(.read, kind, "NAME")) permits."
+        case .filtered(let kind): "With grants, it shows only what \(grant(kind.listing, kind, "NAME")) permits."
         }
     }
 }

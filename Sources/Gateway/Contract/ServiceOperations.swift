@@ -84,7 +84,8 @@ extension Operation {
         ])
 
     static let signOut = Operation(
-        "signOut", .service, "Ends a browser's session.", answers: [.empty("the cookie is cleared")])
+        "signOut", .service, "Ends the session in the request's cookie or `Authorization` header, at every gateway.",
+        answers: [.empty("the session has ended, and the cookie is cleared")])
 
     static let session = Operation(
         "getSession", .service, "Returns the user, role and grants of this request.",

@@ -81,7 +81,7 @@ extension Schema {
             ])
     }
 
-    fileprivate static let position = object([.required("partition", .count), .required("offset", .count)]).named(
+    static let position = object([.required("partition", .count), .required("offset", .count)]).named(
         "RecordPosition")
 }
 
@@ -206,16 +206,8 @@ extension Operation {
     static let seekGroup = Operation(
         "seekGroup", .topics, "Sets a consumer group's position, and creates the group if necessary.",
         parameters: [groupName],
-        body: .closed([
-            .required("topic", .text(1...WireLimits.nameBytesMax)),
-            .optional("partition", partition, "Default: all partitions."),
-            .optional("to", .words(TopicEnd.self), "Send exactly one of `to`, `offset` and `time`."),
-            .optional("offset", .count), .optional("time", .time),
-        ]).relating {
-            ["to", "offset", "time"].count(where: $0.has) == 1
-                ? []
-                : [FieldError(field: "to", detail: "expected exactly one of to (earliest or latest), offset and time")]
-        }.example(#"{"topic":"orders","to":"earliest"}"#),
+        body: .seek([.required("topic", .text(1...WireLimits.nameBytesMax))]).example(
+            #"{"topic":"orders","to":"earliest"}"#),
         answers: [
             .json(.object([.required("topic", .text), .required("positions", .list(.position))])),
             .problem(.notFound, "topic_not_found", "the topic does not exist"),
@@ -228,4 +220,21 @@ extension Operation {
             .empty("it was deleted or did not exist"),
             .problem(.conflict, "group_in_use", "the group has active members"),
         ])
+}
+
+extension Schema {
+    /// A body that names a position in one partition or in all, after the members `first`.
+    static func seek(_ first: [Member] = []) -> Schema {
+        closed(
+            first + [
+                .optional("partition", .whole(0...WireLimits.partitionsMax - 1), "Default: all partitions."),
+                .optional("to", .words(TopicEnd.self), "Send exactly one of `to`, `offset` and `time`."),
+                .optional("offset", .count), .optional("time", .time),
+            ]
+        ).relating {
+            ["to", "offset", "time"].count(where: $0.has) == 1
+                ? []
+                : [FieldError(field: "to", detail: "expected exactly one of to (earliest or latest), offset and time")]
+        }
+    }
 }

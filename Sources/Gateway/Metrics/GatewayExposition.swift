@@ -9,7 +9,8 @@ enum GatewayExposition {
     static func text(
         metrics: GatewayMetrics, streams: [StreamFeed] = [], client: [NodeStatistics.Item], nodes: [NodeReport],
         problems: [Diagnosis.Problem]? = nil, groups: [GroupState]? = [], queues: [QueueInfo]? = [],
-        backups: BackupStatus? = nil, applications: [@Sendable (inout PrometheusText) -> Void] = []
+        backups: BackupStatus? = nil, tokenValidMs: UInt64? = nil,
+        applications: [@Sendable (inout PrometheusText) -> Void] = []
     ) -> String {
         var out = PrometheusText()
         let snapshot = metrics.snapshot
@@ -34,6 +35,9 @@ enum GatewayExposition {
         write(queues ?? [], &out)
         writeCompleteness(groups, queues, &out)
         write(backups ?? BackupStatus(), &out)
+        // Without a name, because this route needs no token.
+        out.begin("stormo_token_valid_seconds", .gauge, "Time until the next token expires.")
+        if let tokenValidMs { out.sample("stormo_token_valid_seconds", [], Double(tokenValidMs) / 1_000) }
         nodeStatistics(distinct(nodes), &out)
         return out.text
     }

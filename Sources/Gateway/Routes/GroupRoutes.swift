@@ -60,9 +60,8 @@ struct GroupRoutes {
     private func seek(_ call: Call) async throws -> Response {
         let (name, body) = (try Self.name(call), try call.fields())
         let (topic, partition) = (body["topic"].text, body.given("partition")?.whole)
-        let query = body.given("offset").map { .offset(Offset($0.whole)) } ?? (body.given("to") ?? body["time"]).place
         let positions = try await services.client.seek(
-            group: name, topic: topic, partition: partition.map { UInt32($0) }, to: query)
+            group: name, topic: topic, partition: partition.map { UInt32($0) }, to: body.seekTarget)
         return Response.object(capacity: 64 + positions.count * 40) {
             $0.member("topic", topic)
             $0.positions("positions", positions)
@@ -89,6 +88,13 @@ struct GroupRoutes {
                 "group", "expected 1 to \(WireLimits.nameBytesMax) bytes, found \(name.utf8.count)")
         }
         return name
+    }
+}
+
+extension BodyValue {
+    /// The position in a body of ``Schema/seek(_:)``.
+    var seekTarget: OffsetQuery {
+        given("offset").map { .offset(Offset($0.whole)) } ?? (given("to") ?? self["time"]).place
     }
 }
 

@@ -8,19 +8,20 @@ struct QueueRoutes {
     let services: GatewayServices
 
     var routes: [Route] {
-        let (read, write) = (Resources.path(.read, .queue, "name"), Resources.path(.write, .queue, "name"))
+        let (view, manage) = (Resources.path(.view, .queue, "name"), Resources.path(.manage, .queue, "name"))
         return [
             Route(.get, "/queues", .client, .listQueues(limits), touches: .filtered(.queue), list),
-            Route(.get, "/queues/{name}", .client, .readQueue, touches: read, describe),
-            Route(.put, "/queues/{name}", .operator, .putQueue, touches: write, put),
-            Route(.patch, "/queues/{name}", .operator, .patchQueue, touches: write, patch),
-            Route(.delete, "/queues/{name}", .operator, .deleteQueue, touches: write, delete),
-            Route(.post, "/queues/{name}/purge", .operator, .purgeQueue, touches: write, purge),
-            Route(.get, "/queues/{name}/messages", .client, .peekMessages(limits), touches: read, peek),
-            Route(.post, "/queues/{name}/redrive", .operator, .redriveMessages, touches: write) {
+            Route(.get, "/queues/{name}", .client, .readQueue, touches: view, describe),
+            Route(.put, "/queues/{name}", .operator, .putQueue, touches: manage, put),
+            Route(.patch, "/queues/{name}", .operator, .patchQueue, touches: manage, patch),
+            Route(.delete, "/queues/{name}", .operator, .deleteQueue, touches: manage, delete),
+            Route(.post, "/queues/{name}/purge", .operator, .purgeQueue, touches: manage, purge),
+            Route(.post, "/queues/{name}/seek", .operator, .seekQueue, touches: manage, seek),
+            Route(.get, "/queues/{name}/messages", .client, .peekMessages(limits), touches: view, peek),
+            Route(.post, "/queues/{name}/redrive", .operator, .redriveMessages, touches: manage) {
                 try await close($0, by: .redrive)
             },
-            Route(.post, "/queues/{name}/discard", .operator, .discardMessages, touches: write) {
+            Route(.post, "/queues/{name}/discard", .operator, .discardMessages, touches: manage) {
                 try await close($0, by: .discard)
             },
         ]
@@ -32,7 +33,7 @@ struct QueueRoutes {
         let limit = try call.query.integer("limit", in: 1...limits.pageMax) ?? limits.pageDefault
         let after = String(decoding: try PageCursor.place(.queues, in: call.query) ?? [], as: UTF8.self)
         let rest = try await services.client.queues(after: after, limit: limit + 1) {
-            call.identity.may(.read, .queue, $0)
+            call.identity.may(.view, .queue, $0)
         }
         let last = rest.count > limit ? rest[limit - 1] : nil
         return Response.object {
@@ -81,6 +82,21 @@ struct QueueRoutes {
     private func purge(_ call: Call) async throws -> Response {
         try await services.client.purgeQueue(try await authorizeDropping(call))
         return Response(status: .noContent)
+    }
+
+    private func seek(_ call: Call) async throws -> Response {
+        let (name, body) = (try Self.name(call), try call.fields())
+        guard let topic = try await services.client.queueDescription(name)?.configuration.topic else {
+            throw QueueError.unknownQueue(name)
+        }
+        // A rewind opens the records from before the queue's start.
+        try call.identity.require(.read, .topic, topic)
+        let positions = try await services.client.seek(
+            queue: name, partition: body.given("partition").map { UInt32($0.whole) }, to: body.seekTarget)
+        return Response.object {
+            $0.member("topic", topic)
+            $0.positions("positions", positions)
+        }
     }
 
     /// Returns the queue of a request that drops its messages. The records of an owned topic go too, which needs its grant.

@@ -16,7 +16,7 @@ struct RecordRoutes {
             Route(
                 .post, "/topics/{topic}/records", .client,
                 Operation.publishRecords.quick.checkedByHandler.carryingValues(1),
-                touches: .path(.write, .topic, "topic"), publish),
+                touches: .path(.publish, .topic, "topic"), publish),
             Route(
                 .get, "/topics/{topic}/records", .client, .readRecords(limits), touches: .path(.read, .topic, "topic"),
                 read),
@@ -34,9 +34,11 @@ struct RecordRoutes {
             of: call, limits: limits, nowMs: services.client.timeOfDayMs)
         // A replay publishes a dead letter to the topic that its header names, with an administrator's rights.
         for origin in records.lazy.compactMap(DeadLetter.init).map(\.topic) {
-            try call.identity.require(.write, .topic, origin)
+            try call.identity.require(.publish, .topic, origin)
             try services.context.refuseWrite(toTopic: origin)
         }
+        // An id replaces the waiting record that has it, which may be another client's.
+        if delayed.values.contains(where: { $0.id != nil }) { try call.identity.require(.write, .topic, topic) }
         guard delayed.isEmpty || call.attempt == nil else { throw Problem.notPlainWrite }
         guard delayed.isEmpty else { return try await publish(records, delaying: delayed, to: topic, call) }
         let outcome = try await append(records, to: topic, call)

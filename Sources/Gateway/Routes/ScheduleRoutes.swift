@@ -93,7 +93,7 @@ struct ScheduleRoutes {
         let (name, schedule) = (try Self.name(call), try Self.schedule(call))
         // A schedule publishes on behalf of its creator, and a replay of a dead letter reaches the topic that its header names.
         for case let topic? in [schedule.topic, DeadLetter(schedule.record)?.topic] {
-            try call.identity.require(.write, .topic, topic)
+            try call.identity.require(.publish, .topic, topic)
             try services.context.refuseWrite(toTopic: topic)
         }
         let (info, isNew) = try await services.client.putSchedule(name, schedule)

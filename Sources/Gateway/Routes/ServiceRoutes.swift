@@ -103,14 +103,16 @@ struct ServiceRoutes {
 
     private func metrics(_ call: Call) async -> Response {
         let client = services.client
+        async let known = try? services.accounts.all()
         let answers = try? await services.clusterView.value()
+        let tokenMs = await known?.accounts.remainingLifetimes(nowMs: client.timeOfDayMs).first?.ms
         let credentials = [client.configuration.credentials] + [services.configuration.https].compactMap(\.self)
         let text = GatewayExposition.text(
             metrics: services.metrics, streams: services.streams,
             client: client.statistics + Credentials.statistics(of: credentials) + ProcessStatistics.items,
             nodes: answers?.statistics ?? [],
             problems: answers.map { ClusterDiagnosis($0).problems }, groups: answers?.groups,
-            queues: answers?.queues, backups: answers?.backups,
+            queues: answers?.queues, backups: answers?.backups, tokenValidMs: tokenMs,
             applications: services.extensions.compactMap(\.metrics))
         return .text(text, type: "text/plain; version=0.0.4; charset=utf-8")
     }

@@ -69,8 +69,20 @@ struct SessionRoutes {
         }
     }
 
-    private func signOut(_ call: Call) -> Response {
-        Response(status: .noContent, headers: [.setCookie: cookie(nil)])
+    private func signOut(_ call: Call) async throws -> Response {
+        let shown = [
+            call.header(.authorization).flatMap(Authenticator.bearer),
+            call.header(.cookie).flatMap(Authenticator.cookie),
+        ]
+        for case let text? in shown {
+            do { try await services.tokens.end(text, now: services.accounts.now) } catch {
+                // The browser forgets the session all the same.
+                var problem = Problem(error)
+                problem.headers[.setCookie] = cookie(nil)
+                throw problem
+            }
+        }
+        return Response(status: .noContent, headers: [.setCookie: cookie(nil)])
     }
 
     private func cookie(_ token: String?) -> String {

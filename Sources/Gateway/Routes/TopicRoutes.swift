@@ -8,12 +8,13 @@ struct TopicRoutes {
     let services: GatewayServices
 
     var routes: [Route] {
-        [
+        let managed = Resources.path(.manage, .topic, "topic")
+        return [
             Route(
                 .get, "/topics", .client, .listTopics(services.configuration.limits), touches: .filtered(.topic), list),
-            Route(.get, "/topics/{topic}", .client, .readTopic, touches: .path(.read, .topic, "topic"), describe),
-            Route(.put, "/topics/{topic}", .admin, Operation.putTopic.checkedByHandler, touches: .closed, put),
-            Route(.delete, "/topics/{topic}", .admin, .deleteTopic, touches: .closed, delete),
+            Route(.get, "/topics/{topic}", .client, .readTopic, touches: .path(.view, .topic, "topic"), describe),
+            Route(.put, "/topics/{topic}", .admin, Operation.putTopic.checkedByHandler, touches: managed, put),
+            Route(.delete, "/topics/{topic}", .admin, .deleteTopic, touches: managed, delete),
         ]
     }
 
@@ -22,7 +23,7 @@ struct TopicRoutes {
         let limit = try call.query.integer("limit", in: 1...limits.pageMax) ?? limits.pageDefault
         let after = try PageCursor.place(.topics, in: call.query).map { String(decoding: $0, as: UTF8.self) }
         let rest = try await services.client.topics(after: after ?? "", limit: limit + 1) {
-            call.identity.may(.read, .topic, $0)
+            call.identity.may(.view, .topic, $0)
         }
         let page = rest.prefix(limit)
         let labels = NodeLabels(of: Array(page), in: services.client.cluster)
@@ -64,6 +65,8 @@ struct TopicRoutes {
         let present = try await services.client.topic(name)
         // What the request does not say stays as it is, or is the default of a new topic.
         var wanted = present?.configuration ?? TopicConfiguration().replicated(asIn: services.client.cluster)
+        let quota = call.identity.grants == nil ? nil : services.configuration.managedTopics
+        if let quota, present == nil { wanted.retentionMs = min(wanted.retentionMs, quota.retentionMsMax) }
         if let partitions = body.given("partitions") { wanted.partitions = UInt32(partitions.whole) }
         if let factor = body.given("replication_factor") { wanted.replicationFactor = UInt16(factor.whole) }
         if let minInSync = body.given("min_in_sync") { wanted.minInSync = UInt16(minInSync.whole) }
@@ -76,8 +79,16 @@ struct TopicRoutes {
             Self.check(Int(wanted.minInSync), of: Int(wanted.replicationFactor), &review)
         }
         try review.accept()
-        if !Self.suitsAuditTopic(wanted, replacing: present?.configuration) {
+        if quota != nil || !Self.suitsAuditTopic(wanted, replacing: present?.configuration) {
             try services.context.refuseWrite(toTopic: name)
+        }
+        if let quota {
+            let others = try await services.client.topics(after: "", limit: quota.partitionsMax) {
+                $0 != name && call.identity.may(.manage, .topic, $0)
+            }
+            try quota.check(
+                wanted, replacing: present?.configuration, besides: others.map(\.configuration),
+                replicasMax: TopicConfiguration().replicated(asIn: services.client.cluster).replicationFactor)
         }
         if let present {
             guard wanted != present.configuration else { return document(present) }

@@ -49,7 +49,8 @@ struct TransactionRoutes {
         try each("records", transaction.records) { publish throws(Problem) in
             // A replay publishes a dead letter to the topic that its header names, with an administrator's rights.
             for case let topic? in [publish.topic, DeadLetter(publish.record)?.topic] {
-                try identity.require(.write, .topic, topic)
+                // An id replaces the waiting record that has it.
+                try identity.require(publish.id == nil ? .publish : .write, .topic, topic)
                 try services.context.refuseWrite(toTopic: topic)
             }
         }

@@ -1,5 +1,5 @@
 /// The actions that the gateway serves.
-enum SQSAction: String, Sendable {
+enum SQSAction: String, Sendable, CaseIterable {
     case sendMessage = "SendMessage"
     case sendMessageBatch = "SendMessageBatch"
     case receiveMessage = "ReceiveMessage"

@@ -14,12 +14,13 @@ final class SQSExchange: Sendable {
         let signature: SignatureV4
         /// Nil for a made-up key on a trusted host.
         let secret: String?
+        var use: TokenUse?
     }
 
     private struct State {
         /// A failure is a transient refusal that waits for the body, because a receive must not get it.
         var signer: Result<Signer, SQSError>?
-        var lookup: Result<Accounts, any Error>?
+        var lookup: Result<KnownAccounts, any Error>?
         var lookupMs: UInt64 = 0
         var action: SQSAction?
         var audited: (identity: Identity, queue: String)?
@@ -59,7 +60,7 @@ final class SQSExchange: Sendable {
 
     func lookUpAccounts() async {
         let startMs = SystemClock.monotonicMs
-        let lookup: Result<Accounts, any Error>
+        let lookup: Result<KnownAccounts, any Error>
         do { lookup = .success(try await pipeline.authenticator.accounts.all()) } catch { lookup = .failure(error) }
         state.withLock { ($0.lookup, $0.lookupMs) = (lookup, SystemClock.monotonicMs - startMs) }
     }
@@ -67,18 +68,18 @@ final class SQSExchange: Sendable {
     private func findSigner() throws -> Signer? {
         let signature = try SignatureV4(authorization: headers.fields[.authorization])
         let directory = pipeline.authenticator.accounts
-        let accounts = try state.withLock(\.lookup)?.get() ?? directory.allIfKnown
+        let known = try state.withLock(\.lookup)?.get() ?? directory.allIfKnown
         if signature.keyID.hasPrefix(AccessKey.idPrefix) {
-            guard let accounts else { return nil }
+            guard let known else { return nil }
             let nowMs = directory.nowMs()
-            if let token = accounts.token(ofAccessKey: signature.keyID, nowMs: nowMs), let key = token.accessKey {
+            if let (identity, key, use) = known.holder(ofAccessKey: signature.keyID, nowMs: nowMs) {
                 try signature.checkCoverage(
                     date: headers.fields[.amzDate] ?? "", hasTarget: headers.fields.contains(.amzTarget), nowMs: nowMs,
                     hostMs: SystemClock.wallMs)
-                return Signer(identity: token.identity, signature: signature, secret: key.secret)
+                return Signer(identity: identity, signature: signature, secret: key.secret, use: use)
             }
         } else {
-            guard let isTrusted = pipeline.isTrusted(.none, headers) ?? accounts?.isEmpty else { return nil }
+            guard let isTrusted = pipeline.isTrusted(.none, headers) ?? known?.accounts.isEmpty else { return nil }
             if isTrusted {
                 let identity = try AccessPolicy.identity(for: .operator, showing: .none, isOpen: true)
                 return Signer(identity: identity, signature: signature, secret: nil)
@@ -112,6 +113,7 @@ final class SQSExchange: Sendable {
             do { try service.signatures.verify(signer.signature, of: call, secret: secret) } catch {
                 throw try rejecting(error, from: call.network)
             }
+            signer.use?.record()
         }
         let admission = Result { try limitRate(of: signer.get().identity.name) }
         let (action, input) = try dialect.parse(call.body, query: call.record.query)

@@ -72,7 +72,7 @@ final class SQSRequest: Sendable {
 
     /// Throws 403 unless the client may write a queue's topic, which a native program may have named freely.
     func requireWrite(toTopic topic: String) throws(Problem) {
-        try call.identity.require(.write, .topic, topic)
+        try call.identity.require(action.right == .send ? .publish : .write, .topic, topic)
         try service.context.refuseWrite(toTopic: topic)
     }
 

@@ -11,11 +11,11 @@ enum SQSRight: Sendable {
         }
         let topic = SQSAddress.topic(of: queue)
         switch self {
-        case .describe: if !identity.may(.write, .topic, topic) { try identity.require(.read, .queue, queue) }
-        case .send: try identity.require(.write, .topic, topic)
+        case .describe: if !identity.may(.publish, .topic, topic) { try identity.require(.view, .queue, queue) }
+        case .send: try identity.require(.publish, .topic, topic)
         case .receive: try identity.require(.consume, .queue, queue)
         case .manage:
-            try identity.require(.write, .queue, queue)
+            try identity.require(.manage, .queue, queue)
             try identity.require(.write, .topic, topic)
         }
     }

@@ -33,6 +33,7 @@ package final class StreamFeed: Sendable {
         let client: StreamClient
         let channel: any Channel
         let isFiltered: Bool
+        let createsTopics: Bool
         var isLevel = false
     }
 
@@ -86,11 +87,12 @@ package final class StreamFeed: Sendable {
     // MARK: Clients
 
     /// Adds a client, at the present or behind the event whose id it gives. Waits for the feed to begin.
-    func join(lastEventID: String?, channel: any Channel, filteredFor reader: Identity? = nil) async throws(Problem)
-        -> Membership
-    {
+    func join(
+        lastEventID: String?, channel: any Channel, filteredFor reader: Identity? = nil, createsTopics: Bool = true
+    ) async throws(Problem) -> Membership {
         let waiting = StreamClient(eventsMax: limits.streamQueueMax, bytesMax: limits.streamQueueBytesMax)
-        let number = enter(Member(client: waiting, channel: channel, isFiltered: reader != nil))
+        let number = enter(
+            Member(client: waiting, channel: channel, isFiltered: reader != nil, createsTopics: createsTopics))
         // Whatever becomes of the answer, the end of the connection is the end of the membership.
         channel.closeFuture.whenComplete { [self] _ in
             leave(number)
@@ -213,7 +215,8 @@ package final class StreamFeed: Sendable {
 
     /// The end of every partition of the topics. They are made first: a position in a topic that does not exist yet is of no use once it does.
     private func presentPosition() async throws(ClientError) -> StreamPosition {
-        try await makeTopics()
+        // A grant to read permits no creation. Its client gets `reset` if it resumes after the topics were made.
+        if state.withLock({ $0.members.values.contains { $0.createsTopics } }) { try await makeTopics() }
         var incarnations: [TopicID?] = []
         var offsets: [[Offset]] = []
         for source in sources {

@@ -12,7 +12,9 @@ extension StreamFeed {
         let reader = call.identity.grants?.readsEverything == false ? call.identity : nil
         let membership: Membership
         do {
-            membership = try await join(lastEventID: call.lastEventID, channel: call.channel, filteredFor: reader)
+            membership = try await join(
+                lastEventID: call.lastEventID, channel: call.channel, filteredFor: reader,
+                createsTopics: call.identity.grants == nil)
         } catch {
             slot.release()
             throw error

@@ -33,7 +33,8 @@ function may(access, kind, name) {
     return account.grants.some((grant) => {
         const [, given, ofKind, stem, star] = grant.match(/^(\w+):([^:]+):(.*?)(\*?)$/s);
         const isNamed = name === undefined || (star ? name.startsWith(stem) : name === stem);
-        return [access, "write"].includes(given) && [kind, "*"].includes(ofKind) && isNamed;
+        const narrower = kind !== "queue" ? [] : access === "read" ? ["view", "manage"] : ["manage"];
+        return [access, "write", ...narrower].includes(given) && [kind, "*"].includes(ofKind) && isNamed;
     });
 }
 

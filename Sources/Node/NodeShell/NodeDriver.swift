@@ -1,3 +1,4 @@
+import Certificates
 import Logging
 import Membership
 import NIOCore
@@ -29,6 +30,8 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
     private(set) var clocks = PeerClocks()
     private var memberNews = MemberNews()
     private(set) var census = FeatureCensus()
+    private var revoked: RevokedCertificates
+    private var withdrawn = WithdrawnConnections()
     private var isDraining = false
     private var isStopped = false
     private var isTurnEndDue = false
@@ -72,6 +75,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
         self.storage = storage
         self.logger = logger
         directory = configuration.storage.directory
+        revoked = RevokedCertificates(directory: directory, credentials: transport.credentials)
         refusedAfterMs = SystemClock.monotonicMs + configuration.refusedTimeoutMs
         unread = UnreadAnswers(bytesMax: configuration.unreadBytesMax, nodeName: configuration.name)
         var random = SystemRandomNumberGenerator()
@@ -124,8 +128,29 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
             for line in storage.takeWarnings() { observer.note(.warning, "\(transport.identity.name) \(line)") }
             if let damage = storage.damage { onFailure?(.storage(.corrupt(damage))) }
             if !hasJoined, let lateRefusal { onFailure?(.refused(lateRefusal)) }
+            if withdrawn.isDue(nowMs: nowMs) { reviewCredentials(nowMs: nowMs) }
         }
         planTick()
+    }
+
+    /// Closes the connections whose credentials no longer hold, and reads the revoked certificates while a quorum is in reach.
+    private func reviewCredentials(nowMs: UInt64) {
+        let open = (Array(channels.values) + bulk.values + controlLinks.values.compactMap(\.connection)).filter(
+            \.isOpen)
+        for (connection, reason) in withdrawn.review(
+            open, by: transport.credentials, in: core.ring, as: transport.identity.id, nowMs: nowMs)
+        {
+            logger.notice("the connection of \(connection.auditName) is closed: \(reason)")
+            connection.close(.local(reason))
+        }
+        guard let ring = core.ring, !isStarting,
+            ring.members.count(where: { bulk[$0.id] != nil }) >= ring.members.count / 2,
+            let id = revoked.beginRead(nowMs: nowMs)
+        else { return }
+        let (time, epoch) = stamp()
+        let header = FrameHeader(type: .readRequest, requestID: id, time: time, epoch: epoch)
+        let request = ReadRequest(key: CertificateList.revokedKey, consistency: .quorum)
+        handle(.request(RevokedCertificates.channel, peer: .none, header, .readRequest(request)))
     }
 
     private func planTick() {
@@ -248,6 +273,8 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
                         compressed: round?.request == request ? round?.body : nil)
                     if let body, request != .oneWay, message.type == .accept { round = (request, body) }
                     flushLater(connection)
+                case .reply(RevokedCertificates.channel, _, let answer):
+                    for line in revoked.apply(answer) { observer.note(.info, "\(transport.identity.name) \(line)") }
                 case .reply(let channel, let request, let answer):
                     let message = unread.admit(answer, to: channel, among: channels)
                     observer.replying(message, to: channel, request) { name(of: $0) }

@@ -192,7 +192,7 @@ package struct ClusterDiagnosis {
         case .success(let statistics):
             // A lost directory is reported separately, and free space would not help.
             if statistics["storage_read_only"] ?? 0 > 0, statistics["data_directory_lost"] ?? 0 == 0 {
-                let contents = DiskContents(statistics)
+                let contents = DiskContents(statistics, topics: (try? answers.topics.get()) ?? [])
                 return Problem(
                     .readOnly, "\(label) is read-only, its disk is full or has failed\(contents.clause)",
                     fix: "free space, it goes on by itself\(contents.remedy)"

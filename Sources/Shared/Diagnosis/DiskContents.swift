@@ -16,10 +16,15 @@ package struct DiskContents {
     private let statistics: NodeStatistics
     /// The largest first, without those below a hundredth of it.
     private let shares: [Share]
+    /// In the whole cluster, without their replicas.
+    private let largestTopics: ArraySlice<Share>
 
     /// Sizes of keys are counted before compression, so the shares need not add up to the disk's use.
-    package init(_ statistics: NodeStatistics) {
+    package init(_ statistics: NodeStatistics, topics: [TopicInfo] = []) {
         self.statistics = statistics
+        largestTopics = topics.compactMap { topic in topic.bytes.map { Share(name: topic.name, bytes: $0, remedy: nil) }
+        }
+        .filter { $0.bytes > 0 }.sorted { $0.bytes > $1.bytes }.prefix(3)
         func share(_ name: String, _ bytes: UInt64?, _ remedy: String?) -> Share? {
             bytes.map { Share(name: name, bytes: $0, remedy: remedy) }
         }
@@ -52,8 +57,10 @@ package struct DiskContents {
     package var clause: String {
         guard !shares.isEmpty else { return "" }
         let uncounted = statistics[.bytes(of: .outcomes)] == nil ? ["system keys of unknown size"] : []
+        let largest = largestTopics.map { "\($0.name) (\(Text.size(bytes: $0.bytes)))" }
         return "; it holds "
             + (shares.map { "\(Text.size(bytes: $0.bytes)) of \($0.name)" } + uncounted).joined(separator: ", ")
+            + (largest.isEmpty ? "" : "; the cluster's largest topics: \(largest.joined(separator: ", "))")
     }
 
     /// A clause to append to a fix.

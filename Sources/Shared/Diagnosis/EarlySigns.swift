@@ -35,7 +35,7 @@ struct EarlySigns {
     }
 
     private func host(of node: String, _ statistics: NodeStatistics) -> [Problem] {
-        let contents = DiskContents(statistics)
+        let contents = DiskContents(statistics, topics: (try? answers.topics.get()) ?? [])
         var problems = [contents.outcomeProblem(of: node)].compactMap(\.self)
         if let size = statistics["storage_disk_size_bytes"], size > 0, let free = statistics["storage_disk_free_bytes"],
             statistics["storage_read_only"] == 0, free < Self.freeBytesMin

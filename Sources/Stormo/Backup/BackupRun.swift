@@ -1,3 +1,4 @@
+import Certificates
 import Diagnosis
 import Gateway
 import NodeCore
@@ -55,8 +56,10 @@ struct BackupRun: Sendable {
 
     private func keys() async throws -> [BackupManifest.Part] {
         var parts = KeyParts(writer: writer, progress: progress)
-        // Of the system's own keys only users, outcomes of transactions, timers and queues: the others belong to this cluster alone.
+        // Of the system's own keys only users, revoked certificates, outcomes of transactions, timers and queues: the others belong to this cluster alone.
         if let accounts = try await source.value(of: Accounts.key) { try parts.add(Accounts.key, accounts) }
+        let revokedKey = CertificateList.revokedKey
+        if let revoked = try await source.value(of: revokedKey) { try parts.add(revokedKey, revoked) }
         for (key, value) in try await source.queueRegisters() { try parts.add(key, value) }
         for prefix in KeyParts.systemPrefixes + [[]] {
             try await source.forEachValue(prefix: prefix) { try parts.add($0, $1) }

@@ -59,7 +59,7 @@ struct StormoCommand: AsyncParsableCommand {
             UpCommand.self, NodeCommand.self, GatewayCommand.self, AgentCommand.self,
         ]
         all += ClientCommands.everyday + Applications.commands
-        all += [BackupCommand.self, UserCommand.self, TokenCommand.self, CertCommand.self]
+        all += [BackupCommand.self, UserCommand.self, TokenCommand.self, CertCommand.self, CallCommand.self]
         all += ClientCommands.diagnostic
         all += [
             BenchCommand.self, ContextCommand.self, ConfigCommand.self, ReferenceCommand.self,

@@ -101,6 +101,24 @@ package struct Certificate: Sendable, Equatable {
         object.withPointer(X509_get_extended_key_usage) & UInt32(XKU_SSL_SERVER | XKU_ANYEKU) != 0
     }
 
+    /// What its holder may be in the cluster.
+    package var role: CertificateRole {
+        let isObserver = object.withPointer { certificate in
+            X509_get_ext(certificate, X509_get_ext_by_NID(certificate, NID_netscape_comment, -1))
+                .map { X509_EXTENSION_get_critical($0) == 1 } ?? false
+        }
+        return isObserver ? .observer : isForServers ? .host : .client
+    }
+
+    /// Its serial number in lower-case hexadecimal, with two digits for each byte.
+    package var serialNumber: String {
+        object.withPointer { certificate in
+            let number = X509_get0_serialNumber(certificate)
+            let count = Int(ASN1_STRING_length(number))
+            return Hex.text(Array(UnsafeBufferPointer(start: ASN1_STRING_get0_data(number), count: count)))
+        }
+    }
+
     /// Whether `key` is the private key of this certificate.
     package func matches(_ key: PrivateKey) -> Bool {
         object.withPointer { certificate in key.object.withPointer { X509_check_private_key(certificate, $0) == 1 } }

@@ -23,12 +23,15 @@ package struct CertificateAuthority: Sendable {
         package let name: String
         /// Host names and IP addresses under which others connect to it; empty for who only connects.
         package let hosts: [String]
+        /// See ``CertificateRole/observer``.
+        package let isObserver: Bool
 
         /// Throws `badName` for a host that no certificate can hold.
-        package init(name: String, hosts: [String]) throws(CertificateProblem) {
+        package init(name: String, hosts: [String], isObserver: Bool = false) throws(CertificateProblem) {
             for host in hosts where IPAddress.bytes(host) == nil && !Self.isHostName(host) { throw .badName(host) }
             self.name = name
             self.hosts = hosts
+            self.isObserver = isObserver
         }
 
         private static func isHostName(_ text: String) -> Bool {
@@ -70,6 +73,7 @@ package struct CertificateAuthority: Sendable {
         let names = holder.hosts.map { IPAddress.bytes($0) == nil ? "DNS:\($0)" : "IP:\($0)" }
         extensions.append((NID_ext_key_usage, names.isEmpty ? "clientAuth" : "serverAuth,clientAuth"))
         if !names.isEmpty { extensions.append((NID_subject_alt_name, names.joined(separator: ","))) }
+        if holder.isObserver { extensions.append((NID_netscape_comment, "critical,Stormo observer")) }
         return try Self.sign(name: holder.name, by: own, days: days, nowMs: nowMs, extensions: extensions)
     }
 

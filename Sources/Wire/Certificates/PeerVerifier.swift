@@ -59,6 +59,8 @@ package struct PeerVerifier: Sendable {
         try check(chain[0].object.withPointer { X509_STORE_CTX_init(context, store, $0, offered) })
         // A partial chain ends at an authority that is not a root.
         X509_STORE_CTX_set_flags(context, UInt(X509_V_FLAG_PARTIAL_CHAIN | X509_V_FLAG_POLICY_CHECK))
+        // OpenSSL does not know the critical extension that marks an observer.
+        if chain[0].role == .observer { X509_STORE_CTX_set_flags(context, UInt(X509_V_FLAG_IGNORE_CRITICAL)) }
         X509_STORE_CTX_set_time(context, 0, time_t(nowMs / 1_000))
         try check(X509_verify_cert(context))
     }

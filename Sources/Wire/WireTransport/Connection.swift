@@ -1,3 +1,4 @@
+import Certificates
 package import NIOCore
 package import Wire
 
@@ -19,6 +20,11 @@ package final class Connection: @unchecked Sendable {
     package let remoteAddress: String
     /// Where everything about this connection happens.
     package let eventLoop: any EventLoop
+    /// The other side's certificate; nil without TLS.
+    package let certificate: PeerCertificate?
+    /// The cluster secret that the other side proved when it connected; nil if this side connected.
+    package let provedSecret: [UInt8]?
+    let isObserver: Bool
 
     /// Frames received.
     package internal(set) var framesIn: UInt64 = 0
@@ -42,7 +48,7 @@ package final class Connection: @unchecked Sendable {
 
     init(
         agreement: HandshakeMachine.Agreement, peerTime: HybridTime, isOutgoing: Bool, remoteAddress: String,
-        eventLoop: any EventLoop,
+        eventLoop: any EventLoop, certificate: PeerCertificate?, provedSecret: [UInt8]?,
         configuration: TransportConfiguration, delegate: any ConnectionDelegate, handler: ConnectionHandler
     ) {
         peer = agreement.peer
@@ -57,6 +63,9 @@ package final class Connection: @unchecked Sendable {
         chunkBytes = configuration.writeChunkBytes
         bufferBytesMax = configuration.writeBufferBytesMax
         self.handler = handler
+        self.certificate = certificate
+        self.provedSecret = provedSecret
+        isObserver = certificate?.role == .observer
     }
 
     /// Whether frames still go out.

@@ -24,6 +24,7 @@ final class ConnectionHandler: ChannelInboundHandler {
     private let tls: TLSNegotiation?
     /// What the other side wants of this one.
     private var peerPurpose: ConnectionPurpose?
+    private var provedSecret: [UInt8]?
     private var state: State = .closed
     private var context: ChannelHandlerContext?
     private var remoteAddress = "unknown"
@@ -308,6 +309,11 @@ final class ConnectionHandler: ChannelInboundHandler {
             end += taken
             delegate.frameObserver?.passed(
                 .init(rebasing: rest[..<taken]), frame.message, isReceived: true, on: connection)
+            if connection.isObserver, !frame.message.isOpenToObservers {
+                refuseObserver(frame.header, on: connection)
+                goesOn = isOpen
+                continue
+            }
             // A compressed frame may be large in memory, so it is not kept.
             guard frame.header.type.isBatched, !frame.header.flags.contains(.compressed) else {
                 deliverBatch()
@@ -321,6 +327,14 @@ final class ConnectionHandler: ChannelInboundHandler {
             batch.append(frame)
         }
         return end
+    }
+
+    private func refuseObserver(_ header: FrameHeader, on connection: Connection) {
+        guard header.requestID != .oneWay, !header.flags.contains(.answer) else { return }
+        let detail =
+            "an observer's certificate permits status, doctor and trace, but not this \(header.type): use a client's"
+        connection.send(
+            .error(ErrorMessage(code: .badCertificate, detail: detail)), requestID: header.requestID, answer: true)
     }
 
     private func deliver(_ frame: Frame, to connection: Connection) {
@@ -339,11 +353,15 @@ final class ConnectionHandler: ChannelInboundHandler {
     }
 
     private func advance(_ machine: HandshakeMachine, _ frame: Frame) {
-        if case .hello(let hello) = frame.message { peerPurpose = hello.purpose }
-        if let refusal = tls?.refusal { return finish(.refused(refusal), lastWords: refusal) }
+        let hello: Hello? = if case .hello(let hello) = frame.message { hello } else { nil }
+        peerPurpose = hello?.purpose ?? peerPurpose
+        if let refusal = tls?.refusal ?? tls?.peerCertificate?.refusal(of: hello, by: configuration.credentials) {
+            return finish(.refused(refusal), lastWords: refusal)
+        }
         var machine = machine
         var action = machine.receive(frame.message)
         if case .askAdmission(let hello) = action {
+            provedSecret = machine.provedSecret
             let error = owner.admit(hello) ?? delegate.admit(hello)
             action = error.map { machine.refuse($0) } ?? machine.admit()
         }
@@ -364,7 +382,8 @@ final class ConnectionHandler: ChannelInboundHandler {
         if let message { context.writeAndFlush(wrapOutboundOut(encoded(message)), promise: nil) }
         let connection = Connection(
             agreement: agreement, peerTime: peerTime, isOutgoing: purpose != nil, remoteAddress: remoteAddress,
-            eventLoop: context.eventLoop, configuration: configuration, delegate: delegate, handler: self)
+            eventLoop: context.eventLoop, certificate: tls?.peerCertificate, provedSecret: provedSecret,
+            configuration: configuration, delegate: delegate, handler: self)
         state = .open(connection)
         owner.opened(connection)
         delegate.connectionOpened(connection)

@@ -119,6 +119,9 @@ package struct HandshakeMachine: Sendable {
         }
     }
 
+    /// The secret that the peer has proved, while it waits for admission.
+    var provedSecret: [UInt8]? { if case .awaitingAdmission(_, _, let secret) = state { secret } else { nil } }
+
     /// Lets the peer in after `askAdmission`.
     package mutating func admit() -> Action {
         guard case .awaitingAdmission(let hello, let challenge, let secret) = state else {

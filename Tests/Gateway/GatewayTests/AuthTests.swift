@@ -98,9 +98,7 @@ struct PasswordTests {
 
 struct TokenTests {
     private func service(key: UInt8 = 1, lifetime: Int = 60) -> TokenService {
-        TokenService(lifetimeSeconds: lifetime, rememberedMax: 2) { () async throws(ClientError) in
-            [UInt8](repeating: key, count: 32)
-        }
+        TokenService(lifetimeSeconds: lifetime, rememberedMax: 2, maxAgeMs: 1_000, store: SessionsInMemory(key: key))
     }
 
     @Test func aTokenNamesItsUserOnEveryGateway() async throws {

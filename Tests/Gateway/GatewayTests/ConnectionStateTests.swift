@@ -10,7 +10,7 @@ extension RequestHead {
     init(_ method: HTTPMethod, _ target: String, _ headers: HTTPHeaders = [:]) throws {
         let authenticator = Authenticator(
             adminToken: nil, accounts: AccountDirectory(configured: [], maxAgeMs: 0, nowMs: { 0 }) { Accounts() },
-            tokens: TokenService(lifetimeSeconds: 1, rememberedMax: 1) { [] })
+            tokens: TokenService(lifetimeSeconds: 1, rememberedMax: 1, maxAgeMs: 0, store: SessionsInMemory()))
         var parsed = HTTPRequestHead(version: .http1_1, method: method, uri: target, headers: headers)
         parsed.headers.add(name: "Host", value: "a")
         try self.init(parsed, authenticator: authenticator)

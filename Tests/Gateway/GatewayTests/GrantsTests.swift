@@ -15,8 +15,10 @@ struct GrantsTests {
     }
 
     @Test(arguments: [
-        ("billing", "expected read:KIND:NAME"), ("write:key", "expected read:KIND:NAME"),
-        ("admin:key:a", "must begin with read or write"), ("write:key:", "the name is missing"),
+        ("billing", "expected VERB:KIND:NAME"), ("write:key", "expected VERB:KIND:NAME"),
+        ("admin:key:a", "one of read, write, publish, view, manage"), ("publish:queue:a", "must be topic"),
+        ("manage:key:a", "must be topic or queue"), ("view:*:*", "must be topic or queue"),
+        ("write:key:", "the name is missing"),
         ("write:keys:a", "one of key, topic, queue, lock"), ("write::a", "one of key"),
         ("write:key:a*b", "only at the end"), ("write:key:a**", "only at the end"),
         ("write:*:*", "the only grant for every kind"), ("read:*:a", "the only grant for every kind"),

@@ -163,7 +163,10 @@ import Wire
             // A receipt makes these safe to repeat, and the messages of a lost receive come back.
             let work = ["receive", "ack", "nack", "extend", "release", "reject"].map { "POST /queues/x/\($0)" }
             // Credentials are never stored.
-            let credentials = ["POST /login", "POST /logout", "POST /stream-tickets"]
+            let credentials = [
+                "POST /login", "POST /logout", "POST /stream-tickets", "PUT /users/x", "DELETE /users/x",
+                "PUT /tokens/x", "DELETE /tokens/x", "POST /tokens/x/rotate",
+            ]
             #expect(routes.count > 20)
             #expect(ignoring == Set(credentials + reads + work + ["POST /receive"]))
         }

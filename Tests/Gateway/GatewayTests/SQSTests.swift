@@ -125,9 +125,10 @@ import Wire
     @Test func `an access key is stored, and expires with its token`() throws {
         var (accounts, key) = (Accounts(), AccessKey.random())
         _ = try accounts.addToken("jobs", role: .client, nowMs: 0, lifetimeMs: 10, accessKey: key)
+        let known = KnownAccounts(try #require(Accounts(accounts.bytes)), after: nil)
         #expect("\(key.id) \(key.secret)".wholeMatch(of: /STORMO[A-Z0-9]{14} [A-Za-z0-9]{40}/) != nil)
         #expect(
-            [9, 10].map { Accounts(accounts.bytes)?.token(ofAccessKey: key.id, nowMs: $0)?.accessKey } == [key, nil])
+            [9, 10].map { known.holder(ofAccessKey: key.id, nowMs: $0)?.1 } == [key, nil])
         #expect(!"\(accounts)".contains(key.secret))
     }
 

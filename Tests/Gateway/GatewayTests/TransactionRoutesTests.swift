@@ -106,7 +106,7 @@ struct TransactionRoutesTests {
         try await withGateway { gateway, receipt in
             let grants = [
                 "checks[0]": "read:key:c", "reads[0]": "read:key:r", "writes[0]": "write:key:w",
-                "records[0]": "write:topic:t", "acks[0]": "read:queue:q", "cancels[0]": "write:topic:later",
+                "records[0]": "publish:topic:t", "acks[0]": "read:queue:q", "cancels[0]": "write:topic:later",
             ]
             _ = try await gateway.client.topic("later", creating: TopicConfiguration(partitions: 1))
             let body = """

@@ -321,7 +321,7 @@ extension ProcessTests {
                     return try await group.reduce(into: []) { $0.append($1) }
                 }
                 #expect(Set(answers) == [zones.json])
-                #expect(try await client.get(Key("zones_config")) != nil)
+                #expect(try await client.get(Key("zones_config")) == nil, "reading creates nothing")
 
                 // Service.
                 let health = try await http.call("GET", "/health").json

@@ -30,7 +30,7 @@ import Testing
             case .closed, .all, .eachChecked: break
             }
             if [.put, .patch, .delete].contains(route.method), let access = resources.subject?.access {
-                #expect(access == .write, name)
+                #expect(access == .write || access == .manage, name)
             }
         }
     }

@@ -34,14 +34,16 @@ import WireTransport
     }
 
     /// Connects a client to a listener, sends a large frame there and back, and gives why that did not work; nil when it did.
-    private func attempt(client: Credentials, server: Credentials) async throws -> String? {
+    private func attempt(client: Credentials, server: Credentials, role: Role = .agent, id: UInt64 = 0) async throws
+        -> String?
+    {
         let echo = TestPeer { connection, frame in
             connection.send(frame.message, requestID: frame.header.requestID, answer: true)
         }
         var listening = settings("listener", id: 2)
         listening.credentials = server
         let listener = try await listen(echo, listening)
-        var configuration = settings("client", role: .agent)
+        var configuration = settings("client", id: id, role: role)
         configuration.credentials = client
         let (peer, port, terms) = (TestPeer(), listener.port, configuration)
         let connection: Connection
@@ -73,6 +75,27 @@ import WireTransport
         let client = Self.credentials(try Self.identity(authority, "client", hosts: []))
         let server = Self.credentials(try Self.identity(authority, "server"))
         #expect(try await attempt(client: client, server: server) == nil)
+    }
+
+    @Test(arguments: [(Role.node, UInt64(0)), (.agent, 7)])
+    func onlyAHostActsAsANode(role: Role, id: UInt64) async throws {
+        let authority = try Self.authority()
+        let client = Self.credentials(try Self.identity(authority, "client", hosts: []))
+        let host = Self.credentials(try Self.identity(authority, "host"))
+        #expect(try await attempt(client: client, server: host, role: role, id: id)?.contains("act as a node") == true)
+        #expect(try await attempt(client: host, server: host, role: role, id: id) == nil)
+    }
+
+    @Test func aRevokedCertificateIsRefusedInBothDirections() async throws {
+        let authority = try Self.authority()
+        let (lost, renewed) = (try Self.identity(authority, "a"), try Self.identity(authority, "a"))
+        let node = Self.credentials(try Self.identity(authority, "node"))
+        let stored = CertificateList(Array("damaged\n\(lost.certificate.serialNumber.uppercased()) 5 a b\n".utf8))
+        #expect(CertificateList(stored.bytes) == stored && stored.entries.map(\.name) == ["a b"])
+        node.revoke(serialNumbers: stored.entries.map(\.serialNumber))
+        #expect(try await attempt(client: Self.credentials(lost), server: node)?.contains("was revoked") == true)
+        #expect(try await attempt(client: node, server: Self.credentials(lost))?.contains("was revoked") == true)
+        #expect(try await attempt(client: Self.credentials(renewed), server: node) == nil)
     }
 
     @Test func whoIsNotAcceptedReadsWhy() async throws {

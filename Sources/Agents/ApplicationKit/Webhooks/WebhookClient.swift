@@ -8,12 +8,12 @@ import WireTransport
 
 /// Posts signed requests to webhooks, each over a new connection.
 package struct WebhookClient: Sendable {
-    private typealias Connection = NIOAsyncChannel<HTTPClientResponsePart, HTTPClientRequestPart>
+    typealias Connection = NIOAsyncChannel<HTTPClientResponsePart, HTTPClientRequestPart>
 
     private let secret: String?
     private let furtherSecrets: [String]
     private let policy: WebhookPolicy
-    private let trust: WebhookTrust
+    let trust: WebhookTrust
     private let access: WebhookAccess
 
     /// A client that signs with `secret`, if there is one, and also trusts the authorities in the PEM file `authoritiesPath`.
@@ -94,6 +94,22 @@ package struct WebhookClient: Sendable {
     private func exchange(
         _ request: WebhookRequest, with url: WebhookURL, onProxyRefusal: @escaping @Sendable (DeliveryFailure) -> Void
     ) async throws -> HTTPResponseHead {
+        let connection = try await connect(to: url, onProxyRefusal: onProxyRefusal)
+        return try await connection.executeThenClose { responses, requests in
+            // A receiver may answer and close before the write returns, so only the read says how the request ended.
+            try? await requests.write(contentsOf: [
+                .head(head(of: request, to: url)), .body(.byteBuffer(ByteBuffer(bytes: request.body))), .end(nil),
+            ])
+            for try await part in responses {
+                if case .head(let head) = part { return head }
+            }
+            throw DeliveryFailure("it closed the connection without an answer")
+        }
+    }
+
+    func connect(
+        to url: WebhookURL, onProxyRefusal: @escaping @Sendable (DeliveryFailure) -> Void = { _ in }
+    ) async throws -> Connection {
         let proxy = access.proxy(for: url)
         // Without a name, TLS would verify the certificate against the proxy's address.
         guard proxy == nil || !url.isSecure || url.serverName != nil else {
@@ -105,7 +121,7 @@ package struct WebhookClient: Sendable {
         // SwiftNIO's own resolver is serial: one name that hangs would hold up every other webhook.
         let addresses = try await HostResolver.system.addresses(
             of: HostPort(host: peer.host, port: peer.port), timeoutMs: policy.timeoutMs, on: loop)
-        let connection: Connection = try await ClientBootstrap(group: loop)
+        return try await ClientBootstrap(group: loop)
             .resolver(KnownAddresses(addresses, on: loop))
             .connectTimeout(.milliseconds(policy.timeoutMs))
             .connect(host: peer.host, port: peer.port) { channel in
@@ -123,15 +139,5 @@ package struct WebhookClient: Sendable {
                     return try Connection(wrappingChannelSynchronously: channel)
                 }
             }
-        return try await connection.executeThenClose { responses, requests in
-            // A receiver may answer and close before the write returns, so only the read says how the request ended.
-            try? await requests.write(contentsOf: [
-                .head(head(of: request, to: url)), .body(.byteBuffer(ByteBuffer(bytes: request.body))), .end(nil),
-            ])
-            for try await part in responses {
-                if case .head(let head) = part { return head }
-            }
-            throw DeliveryFailure("it closed the connection without an answer")
-        }
     }
 }

@@ -27,7 +27,7 @@ struct CityRoutes {
 
     private func zones(_ call: Call) async throws -> Response {
         let shown = try call.query.flag("simplified") == true ? simplified : exact
-        let current = try await fleet.currentCity()
+        let current = try await fleet.shownCity()
         let city = try await shown.encoded(current.document, atMs: fleet.nowMs()) { current.city }
         let headers: HTTPFields = [.eTag: EntityTag.quoted(city.tag)]
         if let known = call.header(.ifNoneMatch), EntityTag.isNamed(city.tag, in: known) {
@@ -44,7 +44,7 @@ struct CityRoutes {
             return place
         }
         let (from, to, atMs) = (try place("from"), try place("to"), try call.query.moment("at"))
-        let city = try await fleet.zones()
+        let city = try await fleet.shownCity().city
         return .json(StoredJSON.encode(RouteDocument(in: atMs.map(city.at) ?? city, from: from, to: to)))
     }
 

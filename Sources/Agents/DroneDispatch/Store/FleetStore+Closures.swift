@@ -4,7 +4,7 @@ package import DroneDispatchRules
 extension FleetStore {
     /// The closures that have not ended, oldest first.
     package func closures() async throws(FleetStoreError) -> [AreaDocument] {
-        AreaDocument.closures(of: try await zones(), atMs: nowMs())
+        AreaDocument.closures(of: try await shownCity().city, atMs: nowMs())
     }
 
     /// Closes an area from `startMs`, or from now.

@@ -1,4 +1,7 @@
+import Certificates
+import QueueCore
 import Wire
+import WireTransport
 
 /// What a client's request changes of the cluster itself, for the audit log, and who reads passwords. Reading and writing data is none
 /// of it, and neither are the positions that members of groups commit.
@@ -6,8 +9,11 @@ struct AdministrativeRequest {
     /// An infinitive whose third person ends in a plain "s".
     let verb: String
     let object: String
+    /// Whether one command makes it many times, so that only the first of a connection gets a line.
+    let recurs: Bool
 
-    private init(_ verb: String, _ object: String) {
+    private init(_ verb: String, _ object: String, recurs: Bool = false) {
+        self.recurs = recurs
         self.verb = verb
         self.object = object
     }
@@ -29,13 +35,56 @@ struct AdministrativeRequest {
         case .confirmClocks: Self("confirm", "the hosts' clocks")
         case .compactRequest: Self("begin", "a compaction")
         case .writeRequest(let request) where request.key == .accounts: Self("change", "users or tokens")
-        // What is done by a gateway is in the gateway's own log.
-        case .writeRequest(let request) where role == .tool:
-            GroupRegister.parse(request.key).flatMap { of(request.change, at: $0) }
-        // Gateways do so all the time, to know their callers.
-        case .readRequest(let request) where request.key == .accounts && role == .tool: Self("read", "users and tokens")
+        case .writeRequest(let request): of(request.change, at: request.key, by: role)
+        case .transact(let request) where role != .gateway:
+            request.writes.lazy.compactMap { of(nil, at: $0.key, by: role) }.first
+        // Gateways read these all the time, to know their callers.
+        case .readRequest(let request) where role != .gateway && SystemKeys(request.key) == .gateway:
+            Self("read", request.key == .accounts ? "users and tokens" : subject(ofGatewayKey: request.key))
+        case .scanRequest(let request) where role != .gateway && !request.keysOnly && !request.prefix.isEmpty:
+            Key.accounts.bytes.starts(with: request.prefix) ? Self("read", "users and tokens") : nil
         default: nil
         }
+    }
+
+    /// The rule of each family of system keys. `change` is nil in a transaction. A gateway's changes are in its own log.
+    private static func of(_ change: RegisterChange?, at key: Key, by role: Role) -> Self? {
+        guard role != .gateway || key == CertificateList.revokedKey, let family = SystemKeys(key)
+        else { return nil }
+        let verb = if case .delete? = change { "delete" } else { "change" }
+        func name(after prefix: [UInt8]) -> String {
+            String(decoding: key.bytes.dropFirst(prefix.count), as: UTF8.self)
+        }
+        switch family {
+        case .gateway: return Self("change", subject(ofGatewayKey: key))
+        case .group:
+            guard role == .tool, let change, let place = GroupRegister.parse(key) else { return nil }
+            return of(change, at: place)
+        case .queue:
+            switch QueueKey(key) {
+            case .definition(let queue)?: return Self(verb, "queue '\(queue)'")
+            // A node cannot tell a purge from a receive. A command's name says which it is, and programs are workers.
+            case .state(let queue, _, _)? where role == .tool, .letters(let queue, _)? where role == .tool:
+                return Self("change", "the messages of queue '\(queue)'", recurs: true)
+            default: return nil
+            }
+        case .topic: return Self(verb, "topic '\(name(after: family.prefix))'")
+        case .partition: return Self(verb, "the replicas of partition \(name(after: family.prefix))")
+        case .timer where key.bytes.starts(with: TimerKey.schedulePrefix):
+            return Self(verb, "schedule '\(name(after: TimerKey.schedulePrefix))'")
+        case .timer, .timerID: return role == .tool ? Self("change", "delayed records", recurs: true) : nil
+        case .outcome, .response:
+            return role == .tool && verb == "delete" ? Self(verb, "outcomes of idempotency keys", recurs: true) : nil
+        case .restore: return Self(verb, "the mark of a restore", recurs: true)
+        case .slot, .pendingOutcome, .transactionsEnabled, .lock, .term, .queueData, .queueLease, .groupMember,
+            .timerPause, .scheduleRoom, .deduplication, .backup:
+            return nil
+        }
+    }
+
+    private static func subject(ofGatewayKey key: Key) -> String {
+        if key == CertificateList.revokedKey { return "the revoked certificates" }
+        return "the gateways' \(String(decoding: key.bytes.dropFirst(SystemKeys.gateway.prefix.count), as: UTF8.self))"
     }
 
     /// Only who sets a position from outside leaves a register without an owner.

@@ -1,3 +1,4 @@
+import Certificates
 import Logging
 import NodeCore
 import NodeStorage
@@ -11,6 +12,7 @@ final class NodeObserver {
     let taps: TapHub
     private let name: String
     private let about: About
+    private let credentials: Credentials
     private let logger: Logger
     private var requests: RequestTracker
     private var spans: SpanStore
@@ -35,6 +37,7 @@ final class NodeObserver {
     init(of node: NodeConfiguration, logger: Logger, seed: UInt64) {
         let configuration = node.observation
         name = node.name
+        credentials = node.credentials
         directory = DataDirectoryWatch(directory: node.storage.directory)
         self.logger = logger
         about = About(
@@ -64,8 +67,9 @@ final class NodeObserver {
     /// Starts the audit of a client's request, if it is administrative. The audit line follows with the response; the process's log
     /// has the request at once, in case the node is killed before that.
     func audit(_ message: Message, from connection: Connection, _ name: (NodeID) -> String) {
-        arrived = AdministrativeRequest.of(message, by: connection.peer.role, name).map {
-            PendingAudits.Entry(client: "\(connection.peer.name) at \(connection.remoteAddress)", request: $0)
+        arrived = AdministrativeRequest.of(message, by: connection.peer.role, name).flatMap {
+            let entry = PendingAudits.Entry(client: connection.auditName, request: $0)
+            return audits.isNews(entry) ? entry : nil
         }
         if let arrived { logger.info("\(arrived.announcement)") }
     }
@@ -209,7 +213,12 @@ final class NodeObserver {
         switch frame.message {
         case .statsRequest: answer = .stats(statistics())
         case .ping: answer = .pong
-        case .aboutRequest: answer = .about(about)
+        case .aboutRequest:
+            var about = about
+            if let serialNumber = credentials.current.tls?.certificate.serialNumber {
+                about.settings.append(.init(name: CertificateList.serialSetting, value: serialNumber))
+            }
+            answer = .about(about)
         case .eventsRequest(let wanted): answer = .events(events.after(wanted.after))
         case .historyRequest(let wanted): answer = .history(history.after(wanted.afterMs))
         case .traceRequest(let wanted): answer = .spans(spans.spans(of: wanted.trace))
@@ -219,7 +228,7 @@ final class NodeObserver {
         case .tapRequest, .countRequest:
             let notice = taps.receive(frame.message, request, on: connection, nowMs: SystemClock.monotonicMs)
             if let notice {
-                let client = "\(connection.peer.name) at \(connection.remoteAddress) "
+                let client = "\(connection.auditName) "
                 note(.audit, client + notice.text, event: client + notice.textWithoutKey)
             }
             return true

@@ -1,5 +1,6 @@
 import NodeCore
 import Wire
+import WireTransport
 
 /// Administrative requests that wait for their response. Each one yields exactly one line of the audit log, with its outcome.
 struct PendingAudits {
@@ -34,6 +35,15 @@ struct PendingAudits {
     static let countMax = 4_096
 
     private var entries: [RequestTracker.Key: Entry] = [:]
+    /// The announcements of recent requests that recur.
+    private var announced: Set<String> = []
+
+    /// False for a recurring request that its connection has made before. Forgetting one only repeats its line.
+    mutating func isNews(_ entry: Entry) -> Bool {
+        guard entry.request.recurs else { return true }
+        if announced.count >= Self.countMax { announced.removeAll() }
+        return announced.insert(entry.announcement).inserted
+    }
 
     /// Waits for the response to a request. Returns its line at once if the response cannot be followed.
     mutating func add(_ entry: Entry, as key: RequestTracker.Key) -> String? {
@@ -55,4 +65,9 @@ struct PendingAudits {
             entries.removeValue(forKey: $0)?.line(unknownBecause: "the client disconnected before the response")
         }
     }
+}
+
+extension Connection {
+    /// The name that the other side gives itself, its address, and the certificate that it has proved.
+    var auditName: String { "\(peer.name) at \(remoteAddress)" + (certificate.map { " with \($0)" } ?? "") }
 }

@@ -1,6 +1,7 @@
 import ArgumentParser
 import CommandKit
 import Diagnosis
+import Gateway
 import Settings
 import StormoClient
 import Wire
@@ -26,7 +27,10 @@ struct DoctorCommand: AsyncParsableCommand {
                 async let reached = client.fromNodes { client, node throws(ClientError) in
                     try await client.reach(from: node, waitMs: 1_000)
                 }
-                return DoctorReport(try await found, await reached)
+                // An observer may not read them.
+                async let accounts = client.cluster?.ring == nil ? nil : try? Accounts.load(from: client)
+                let expiring = await accounts?.expiringTokens(nowMs: client.timeOfDayMs) ?? []
+                return DoctorReport(try await found, await reached).noting(expiringTokens: expiring)
             }
         }
         format.print(report, items: report.checks, lines: report.lines)

@@ -29,7 +29,7 @@ struct DoctorReport: Encodable, Sendable {
 
     /// The worst of all checks.
     let severity: Severity
-    let checks: [Check]
+    private(set) var checks: [Check]
 
     init(_ answers: ClusterAnswers, _ reached: [NodeID: Reach]) {
         let problems = ClusterDiagnosis(answers).problems
@@ -158,6 +158,21 @@ struct DoctorReport: Encodable, Sendable {
         return redundancy.failuresTolerated.map {
             .well("keys and topics are replicated to tolerate \($0) failed \(unit)\($0 == 1 ? "" : "s")")
         }
+    }
+
+    /// The same with notes about tokens that expire soon. They leave the severity alone, since some are meant to.
+    func noting(expiringTokens tokens: [(name: String, ms: UInt64)]) -> DoctorReport {
+        guard !tokens.isEmpty else { return self }
+        var notes = tokens.prefix(5).map {
+            "the token '\($0.name)' expires in \(Text.duration(ms: $0.ms)): stormo token rotate \($0.name)"
+        }
+        if tokens.count > notes.count {
+            notes.append("\(tokens.count - notes.count) more expire soon: stormo token list")
+        }
+        var report = self
+        report.checks.append(
+            Check(name: "tokens", severity: Severity.ok.rawValue, text: "", problems: [], notes: notes))
+        return report
     }
 
     var lines: [String] {

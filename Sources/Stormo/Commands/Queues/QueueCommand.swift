@@ -172,7 +172,9 @@ struct QueueCommand: AsyncParsableCommand {
     static func connect<Value: Sendable>(
         _ flags: ClientFlags, _ body: @escaping @Sendable (StormoClient) async throws -> Value
     ) async throws -> Value {
-        do { return try await ClientSession(flags, name: "queue").run(body) } catch let error as QueueError {
+        // The nodes see only changed registers, so the audit log takes the subcommand from the session's name.
+        let name = "queue " + (CommandLine.arguments.dropFirst(2).first { $0.allSatisfy(\.isLetter) } ?? "list")
+        do { return try await ClientSession(flags, name: name).run(body) } catch let error as QueueError {
             switch error {
             case .cluster(let cause): throw cause
             case .invalid: throw ValidationError(error.description)

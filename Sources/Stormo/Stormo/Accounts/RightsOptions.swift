@@ -29,7 +29,7 @@ struct RightsOptions: ParsableArguments {
 
 extension Grant {
     static let help =
-        "A grant is read:KIND:NAME or write:KIND:NAME; a name that ends in * is a prefix. Kinds: "
+        "A grant is VERB:KIND:NAME; a name that ends in * is a prefix. Verbs: read, write, publish (topics), view and manage (topics and queues). Kinds: "
         + Applications.resourceKinds.map(\.name).joined(separator: ", ") + "."
 
     /// Parses an argument, with the kinds of this program's applications.

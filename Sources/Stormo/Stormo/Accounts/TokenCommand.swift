@@ -14,7 +14,9 @@ struct TokenCommand: AsyncParsableCommand {
             A token is sent as a bearer: curl -H "Authorization: Bearer $TOKEN" … It holds for all gateways of the cluster until it \
             ends or is revoked, which takes a second.
             """,
-        subcommands: [List.self, Create.self, AllowCommand<Self>.self, DisallowCommand<Self>.self, Revoke.self],
+        subcommands: [
+            List.self, Create.self, AllowCommand<Self>.self, DisallowCommand<Self>.self, Rotate.self, Revoke.self,
+        ],
         defaultSubcommand: List.self)
 
     struct List: AsyncParsableCommand {
@@ -26,20 +28,31 @@ struct TokenCommand: AsyncParsableCommand {
 
         func run() async throws {
             let session = try ClientSession(flags, name: "token")
-            let accounts = try await session.run { try await Accounts.load(from: $0) }
+            let (accounts, uses) = try await session.run { client in
+                let accounts = try await Accounts.load(from: client)
+                let uses = try await TokenUses(from: client)
+                return (accounts, uses)
+            }
             let nowMs = SystemClock.wallMs
+            func text(_ ms: UInt64?) -> String? { ms.map { Timestamp.rfc3339(milliseconds: $0) } }
             let tokens = accounts.tokens.map {
-                ListedToken(
+                let previous = $0.previous.flatMap { nowMs < $0.untilMs ? $0 : nil }
+                return ListedToken(
                     name: $0.name, role: $0.identity.roleName, grants: $0.identity.grants?.texts,
                     created: Timestamp.rfc3339(milliseconds: $0.createdMs),
                     expires: $0.expiresMs.map { Timestamp.rfc3339(milliseconds: $0) },
-                    isExpired: $0.isExpired(nowMs: nowMs), accessKeyId: $0.accessKey?.id)
+                    isExpired: $0.isExpired(nowMs: nowMs), accessKeyId: $0.accessKey?.id,
+                    lastUsed: text(uses.lastMs(of: $0)), previousUntil: text(previous?.untilMs),
+                    previousLastUsed: text(previous.flatMap { uses.lastMs(of: $0) }))
             }
-            var table = TextTable([.init("NAME"), .init("ROLE"), .init("CREATED"), .init("EXPIRES"), .init("GRANTS")])
+            var table = TextTable([
+                .init("NAME"), .init("ROLE"), .init("CREATED"), .init("EXPIRES"), .init("LAST USED"), .init("GRANTS"),
+            ])
             for token in tokens {
                 table.add([
                     token.name, token.role, token.created,
                     token.expires.map { token.isExpired ? "\($0) (ended)" : $0 } ?? "never",
+                    (token.lastUsed ?? "-") + (token.previousLastUsed.map { " (old text: \($0))" } ?? ""),
                     token.grants?.joined(separator: " ") ?? "",
                 ])
             }
@@ -67,7 +80,7 @@ struct TokenCommand: AsyncParsableCommand {
 
         func run() async throws {
             let lifetimeMs = try lifetime.map { text in
-                guard let ms = Quantity.durationMs(text, unit: "s"), ms >= 1_000, ms <= 100 * 365 * 86_400_000 else {
+                guard let ms = Quantity.durationMs(text, unit: "s"), Accounts.lifetimeMsRange.contains(ms) else {
                     throw ValidationError("--lifetime is a time from 1s to 36500d, as in 90d")
                 }
                 return ms
@@ -89,12 +102,31 @@ struct TokenCommand: AsyncParsableCommand {
             if let displaced {
                 Console.warning("the list of tokens was full, so the expired '\(displaced)' was removed")
             }
-            format.print(
-                MadeToken(
-                    name: name, role: account.roleName, grants: account.grants?.texts, token: token,
-                    accessKeyId: key?.id,
-                    secretAccessKey: key?.secret),
-                lines: key.map { ["AWS_ACCESS_KEY_ID=\($0.id)", "AWS_SECRET_ACCESS_KEY=\($0.secret)"] } ?? [token])
+            MadeToken(account, token: token, key: key).print(format)
+        }
+    }
+
+    struct Rotate: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Give a token a new text and access key, and print them once.",
+            discussion: "Its name and rights stay, and its lifetime starts again. After a leak, give --overlap 0s.")
+
+        @Argument(help: "Its name.") var name: String
+        @Option(help: "How long the present text and access key stay valid; 1h by default.") var overlap: String?
+        @OptionGroup var flags: ClientFlags
+        @OptionGroup var format: OutputOptions
+
+        func run() async throws {
+            let given = overlap.map { Quantity.durationMs($0, unit: "s") } ?? Accounts.overlapMsDefault
+            guard let overlapMs = given, Accounts.overlapMsRange.contains(overlapMs) else {
+                throw ValidationError("--overlap is a time from 0s to 30d, as in 10m")
+            }
+            let (text, token) = try await ClientSession(flags, name: "token rotate \(name)").run { [name] client in
+                try await Accounts.changeInUpgradeOrder(in: client) { accounts throws(AccountError) in
+                    try accounts.rotateToken(name, overlapMs: overlapMs, nowMs: client.timeOfDayMs)
+                }
+            }
+            MadeToken(token.identity, token: text, key: token.accessKey).print(format)
         }
     }
 
@@ -125,6 +157,17 @@ private struct MadeToken: Encodable, Sendable {
     let token: String
     let accessKeyId: String?
     let secretAccessKey: String?
+
+    init(_ account: Identity, token: String, key: AccessKey?) {
+        (name, role, grants) = (account.name, account.roleName, account.grants?.texts)
+        (self.token, accessKeyId, secretAccessKey) = (token, key?.id, key?.secret)
+    }
+
+    /// For people, an access key takes the place of the token.
+    func print(_ format: OutputOptions) {
+        guard let accessKeyId, let secretAccessKey else { return format.print(self, lines: [token]) }
+        format.print(self, lines: ["AWS_ACCESS_KEY_ID=\(accessKeyId)", "AWS_SECRET_ACCESS_KEY=\(secretAccessKey)"])
+    }
 }
 
 private struct ListedToken: Encodable, Sendable {
@@ -135,4 +178,7 @@ private struct ListedToken: Encodable, Sendable {
     let expires: String?
     let isExpired: Bool
     let accessKeyId: String?
+    let lastUsed: String?
+    let previousUntil: String?
+    let previousLastUsed: String?
 }

@@ -12,6 +12,8 @@ struct AuthorityDirectory: Sendable {
     private var keyPath: String { "\(path)/ca.key" }
     private var nextKeyPath: String { "\(path)/next.key" }
 
+    private var issuedPath: String { "\(path)/issued" }
+
     /// Whether it can sign.
     var hasKey: Bool { Files.exists(keyPath) }
 
@@ -74,6 +76,19 @@ struct AuthorityDirectory: Sendable {
         try write(trusted: trusted + [next.own.certificate])
         try write(key: next.own, to: nextKeyPath)
         return .trusted
+    }
+
+    /// The certificates that it has issued or renewed, the newest last.
+    func issued() throws -> CertificateList {
+        CertificateList(Files.exists(issuedPath) ? try Files.read(issuedPath, bytesMax: 64 << 20) : [])
+    }
+
+    /// Adds to ``issued()``, so that a certificate can be revoked by its name when its files are lost.
+    func record(_ certificates: [Certificate]) throws {
+        var list = try issued()
+        list.removeExpired(nowMs: Int64(SystemClock.wallMs))
+        list.add(certificates.map { CertificateList.Entry($0) })
+        try Files.replace(issuedPath, with: list.bytes)
     }
 
     private func key(_ path: String) throws -> PrivateKey {

@@ -19,7 +19,7 @@ struct CertCommand: ParsableCommand {
 
             Running processes take over new files within seconds.
             """,
-        subcommands: [Initialize.self, Node.self, Client.self, Renew.self, Show.self])
+        subcommands: [Initialize.self, Node.self, Client.self, Renew.self, CertRevokeCommand.self, Show.self])
 
     /// Where the authority is.
     struct Authority: ParsableArguments {
@@ -108,11 +108,14 @@ struct CertCommand: ParsableCommand {
         @OptionGroup var lifetime: Lifetime
         @OptionGroup var format: OutputOptions
 
+        @Flag(help: "Permit only status, doctor and trace. Nodes before 0.5.0 refuse it.") var observer = false
+
         func validate() throws { try CertCommand.checkDirectory(directory, for: name) }
 
         func run() throws {
             let issued = try CertCommand.issue(
-                to: .init(name: name, hosts: []), in: directory ?? name, by: authority.directory, days: lifetime.days)
+                to: .init(name: name, hosts: [], isObserver: observer), in: directory ?? name, by: authority.directory,
+                days: lifetime.days)
             format.print(issued, lines: [issued.line])
         }
     }
@@ -146,6 +149,8 @@ struct CertCommand: ParsableCommand {
             throw ConfigurationError.refused("the authority in \(authority.path) \(invalidity): \(renewal)")
         }
         let issued = try signing.issue(to: holder, days: days, nowMs: Int64(SystemClock.wallMs))
+        // The one that it replaces stays valid, and may be from before the authority kept a list.
+        try authority.record([try? directory.certificate(), issued.certificate].compactMap(\.self))
         try directory.write(issued, authorities: trusted)
         return Issued(
             directory: directory.path, name: holder.name, hosts: holder.hosts,
@@ -203,7 +208,10 @@ struct CertCommand: ParsableCommand {
             let holders = try directories.map { path in
                 let directory = CertificateDirectory(path: path)
                 let old = try directory.certificate()
-                return (directory, try CertificateAuthority.Holder(name: old.name, hosts: old.hosts))
+                return (
+                    directory,
+                    try CertificateAuthority.Holder(name: old.name, hosts: old.hosts, isObserver: old.role == .observer)
+                )
             }
             let renewed = try holders.filter { try isDue($0.0) }.map { directory, holder in
                 try CertCommand.write(to: holder, in: directory, by: authority.directory, days: lifetime.days)
@@ -287,10 +295,13 @@ struct CertCommand: ParsableCommand {
         let expires: String
         /// ``valid``, or what is wrong.
         let state: String
+        let role: String
+        let serialNumber: String
 
         init(_ certificate: Certificate, file: String, nowMs: Int64) {
             self.file = file
             name = certificate.name
+            (role, serialNumber) = (certificate.role.rawValue, certificate.serialNumber)
             hosts = certificate.hosts
             issuer = certificate.issuerName
             expires = Timestamp.rfc3339(milliseconds: UInt64(clamping: certificate.expiryMs))

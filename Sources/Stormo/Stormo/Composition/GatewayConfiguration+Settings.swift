@@ -32,6 +32,8 @@ extension GatewayConfiguration {
         auditTopic = try settings.optional(GatewaySettings.auditTopic)
         servesSQS = try settings.value(GatewaySettings.sqs)
         sqsPartitions = try settings.value(GatewaySettings.sqsPartitions)
+        managedTopics.partitionsMax = try settings.value(GatewaySettings.managePartitionsMax)
+        managedTopics.retentionMsMax = try settings.value(GatewaySettings.manageRetentionMax)
         corsOrigins = try settings.optional(GatewaySettings.corsOrigins) ?? []
         allowedHosts = try settings.optional(GatewaySettings.allowedHosts) ?? []
         trustedProxies = Set(try settings.optional(GatewaySettings.trustedProxies) ?? [])

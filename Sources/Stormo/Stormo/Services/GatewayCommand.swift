@@ -31,7 +31,10 @@ struct GatewayCommand: AsyncParsableCommand {
         let client = try ServiceRunner.client(
             context, credentials, role: .gateway, name: configuration.name, logger: logger)
         let gateway = GatewayContext(configuration: configuration, client: client, logger: logger)
-        let extensions = try Applications.all.map { try $0.gatewayExtension(gateway, settings) }
+        let served = try settings.value(GatewaySettings.apps)
+        let extensions = try Applications.all.filter { served.contains($0.name) }.map {
+            try $0.gatewayExtension(gateway, settings)
+        }
         // Listening, or waiting for what only people can do.
         let isStarted = Atomic(false)
         let server: GatewayServer

@@ -6,10 +6,12 @@ import Settings
 /// `stormo context`: the clusters that a person works with.
 struct ContextCommand: ParsableCommand {
     enum Scope: SettingScope {
-        static let definitions = [
-            CommonSettings.cluster.definition, CommonSettings.seeds.definition, CommonSettings.secretFile.definition,
-            CommonSettings.tls.definition, CommonSettings.timeout.definition, CommonSettings.logLevel.definition,
-        ]
+        static let definitions =
+            [
+                CommonSettings.cluster.definition, CommonSettings.seeds.definition,
+                CommonSettings.secretFile.definition,
+                CommonSettings.tls.definition, CommonSettings.timeout.definition, CommonSettings.logLevel.definition,
+            ] + CommonSettings.http
     }
 
     static let configuration = CommandConfiguration(
@@ -62,8 +64,11 @@ struct ContextCommand: ParsableCommand {
         @OptionGroup var format: OutputOptions
 
         func run() throws {
-            guard flags.given[CommonSettings.seeds.definition.key] != nil else {
-                throw ValidationError("--seeds says where the cluster is")
+            guard
+                flags.given[CommonSettings.seeds.definition.key] ?? flags.given[CommonSettings.url.definition.key]
+                    != nil
+            else {
+                throw ValidationError("--seeds says where the cluster is, or --url where its gateway is")
             }
             // Wrong values are refused now, and not by every later command.
             _ = try CommandContext(flags)

@@ -33,6 +33,14 @@ enum GatewaySettings {
     static let sqsPartitions = Setting.integer(
         .gateway, "sqs-partitions", default: 4, in: 1...1_024, unit: "partitions",
         "Partitions of a queue that an SQS client creates. Each holds 4,096 messages in flight.")
+    static let apps = UpSettings.applications(
+        .gateway, "Applications whose routes and pages the gateway serves. With none it serves only the store.")
+    static let managePartitionsMax = Setting.integer(
+        .gateway, "manage-partitions-max", default: 256, in: 1...100_000, unit: "partitions",
+        "Partitions of all topics together that a token or user may create with `manage` grants.")
+    static let manageRetentionMax = Setting.duration(
+        .gateway, "manage-retention-max", default: "30d", in: 1_000...(3_650 * 86_400_000),
+        "Longest retention that a `manage` grant may give a topic.")
     static let corsOrigins = Setting.list(
         .gateway, "cors-origins", of: "https://host[:port]", countMax: 64,
         "Origins of web pages on other sites that may call this gateway; * allows all of them, without cookies."
@@ -126,6 +134,7 @@ enum GatewaySettings {
     static let all: [SettingDefinition] = [
         name.definition, listen.definition, adminToken.definition, adminUser.definition, adminPass.definition,
         trustThisHost.definition, auditTopic.definition, sqs.definition, sqsPartitions.definition,
+        apps.definition, managePartitionsMax.definition, manageRetentionMax.definition,
         corsOrigins.definition, allowedHosts.definition, trustedProxies.definition,
         certificate.definition, key.definition,
         tlsInFront.definition,

@@ -17,10 +17,7 @@ enum UpSettings {
         .up, "http", default: nil, in: 0...65_535, unit: "port",
         "Port of the first gateway on 127.0.0.1; 0 takes any free one. Default: the port of the previous start, at first "
             + "8080 or, when that is taken, any free one.")
-    static let apps = Setting(
-        .up, "apps", type: "list", allowed: "\(applicationNames.joined(separator: ", ")), or none",
-        default: applicationNames.joined(separator: ","), "Applications whose agents run.",
-        parse: { text throws(ValueProblem) in try Self.applications(text) })
+    static let apps = applications(.up, "Applications whose agents run.")
     static let restartPause = Setting.duration(
         .up, "restart-pause", default: "200ms", in: 10...60_000, unit: "ms",
         "Pause before a process that died is restarted. It doubles with each death in a row, up to restart-pause-max."
@@ -38,6 +35,14 @@ enum UpSettings {
     ]
 
     private static let applicationNames = Applications.all.map { $0.name }
+
+    /// The setting `apps` of a section: some of the program's applications, by default all.
+    static func applications(_ section: SettingSection, _ documentation: String) -> Setting<Set<String>> {
+        Setting(
+            section, "apps", type: "list", allowed: "\(applicationNames.joined(separator: ", ")), or none",
+            default: applicationNames.joined(separator: ","), documentation,
+            parse: { text throws(ValueProblem) in try Self.applications(text) })
+    }
 
     private static func applications(_ text: String) throws(ValueProblem) -> Set<String> {
         if text == "none" { return [] }

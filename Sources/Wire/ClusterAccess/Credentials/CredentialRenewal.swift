@@ -9,7 +9,7 @@ package struct CredentialRenewal: Sendable {
     package typealias Failure = ConfigurationError
 
     /// How often the files are looked at.
-    static let interval: Duration = .seconds(5)
+    static let interval: Duration = .seconds(2)
 
     private let credentials: Credentials
     private let logger: Logger

@@ -62,6 +62,16 @@ package enum CommonSettings {
         .common, "timeout", default: "5s", in: 100...600_000,
         "How long a command waits for the cluster to answer.")
 
+    package static let url = Setting.text(
+        .common, "url", bytesMax: 2_048, "The gateway that 'stormo call' asks, as in https://gateway.example.org:8080.")
+    /// The token is never an argument, which other users could read.
+    package static let tokenFile = Setting.path(.common, "token-file", "File with the token that 'stormo call' sends.")
+    package static let ca = Setting.path(
+        .common, "ca", "Certificates (PEM) of authorities that 'stormo call' trusts, besides the system's.")
+
+    /// How a command reaches a gateway.
+    package static let http = [url.definition, tokenFile.definition, ca.definition]
+
     /// The directory of `stormo up`, in which other commands find its cluster.
     package static let data = Setting.path(
         .up, "data", default: "stormo-data",
@@ -77,7 +87,7 @@ package enum CommonSettings {
     ]
 
     /// In the order of the reference.
-    package static let all = process + [metrics.definition, context.definition, timeout.definition]
+    package static let all = process + [metrics.definition, context.definition, timeout.definition] + http
 }
 
 extension SettingSection {

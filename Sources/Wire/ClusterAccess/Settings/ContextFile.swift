@@ -11,6 +11,7 @@ package enum ContextFile {
     /// The settings that the file may hold.
     package static let definitions =
         CommonSettings.process.filter { $0.channels.contains(.file) } + [CommonSettings.timeout.definition]
+        + CommonSettings.http
 
     /// The line that gives a setting its value.
     package static func line(key: String, value: String) -> String {

@@ -26,6 +26,7 @@ public final class Credentials: Sendable {
 
     private let contents: Mutex<Contents>
     private let usable = Mutex(true)
+    private let revoked = Mutex<Set<String>>([])
 
     /// What holds at first.
     package init(_ contents: Contents) { self.contents = Mutex(contents) }
@@ -41,6 +42,14 @@ public final class Credentials: Sendable {
 
     /// Notes whether what is on disk can be used.
     package func note(areUsable: Bool) { usable.withLock { $0 = areUsable } }
+
+    /// Refuses the certificates with these serial numbers in all later handshakes.
+    package func revoke(serialNumbers: [String]) { revoked.withLock { $0.formUnion(serialNumbers) } }
+
+    /// Whether ``revoke(serialNumbers:)`` has named it.
+    package func isRevoked(_ certificate: PeerCertificate) -> Bool {
+        revoked.withLock { $0.contains(certificate.serialNumber) }
+    }
 
     /// Gives other ones to the connections that follow.
     package func replace(with new: Contents) { contents.withLock { $0 = new } }

@@ -62,6 +62,9 @@ final class TLSNegotiation: ChannelInboundHandler {
         ErrorMessage(code: .badCertificate, detail: "\(text); `stormo cert show` says what a certificate holds")
     }
 
+    /// Nil until the other side's certificate has been accepted.
+    var peerCertificate: PeerCertificate? { verdict.accepted.withLock { $0 } }
+
     private var isEncrypted = false
 
     /// Closes the socket at once.
@@ -128,6 +131,10 @@ final class TLSNegotiation: ChannelInboundHandler {
                     chain.count == certificates.count
                     ? await verifier.refusal(of: chain, host: host, atMs: Int64(SystemClock.wallMs))
                     : "cannot be read (it is damaged, or its key or signature is of an unsupported kind)"
+                if problem == nil, let leaf = chain.first {
+                    let peer = PeerCertificate(name: leaf.name, serialNumber: leaf.serialNumber, role: leaf.role)
+                    verdict.accepted.withLock { $0 = peer }
+                }
                 verdict.set(problem)
                 return problem == nil || host == nil ? .certificateVerified : .failed
             }
@@ -154,6 +161,7 @@ private final class Verdict: Sendable {
     }
 
     private let state = Mutex(State.notJudged)
+    let accepted = Mutex<PeerCertificate?>(nil)
 
     func set(_ problem: String?) { state.withLock { $0 = .judged(problem) } }
 

@@ -1,0 +1,33 @@
+import Wire
+
+/// The bounds within which a `manage` grant creates and changes topics.
+package struct ManagedTopicLimits: Sendable, Hashable {
+    /// The partitions of all topics that one account manages.
+    package var partitionsMax = 256
+    /// The longest retention, in milliseconds.
+    package var retentionMsMax: UInt64 = 30 * 86_400_000
+
+    /// Throws 403 for a setting that grows beyond its bound. A value that an administrator has set higher may stay or fall.
+    func check(
+        _ wanted: TopicConfiguration, replacing present: TopicConfiguration?, besides others: [TopicConfiguration],
+        replicasMax: UInt16
+    ) throws(Problem) {
+        let total = others.reduce(Int(wanted.partitions)) { $0 + Int($1.partitions) }
+        if wanted.partitions > present?.partitions ?? 0, total > partitionsMax {
+            throw .forbidden(
+                "the topics of this token would have \(total) partitions, and gateway.manage-partitions-max is \(partitionsMax)"
+            )
+        }
+        if Self.keptMs(wanted) > max(retentionMsMax, present.map(Self.keptMs) ?? 0) {
+            throw .forbidden(
+                "gateway.manage-retention-max permits a retention_ms of 1 to \(retentionMsMax), and no compaction")
+        }
+        if wanted.replicationFactor > max(replicasMax, present?.replicationFactor ?? 0) {
+            throw .forbidden("a grant permits a replication_factor of at most \(replicasMax)")
+        }
+    }
+
+    private static func keptMs(_ topic: TopicConfiguration) -> UInt64 {
+        topic.cleanup == .delete && topic.retentionMs > 0 ? topic.retentionMs : .max
+    }
+}
