@@ -15,6 +15,7 @@ package final class GatewayContext: Sendable {
     let metrics = GatewayMetrics()
     let watchers: ClientSlots
     let memory: GatewayMemory
+    let attendance: AttendanceDesk
     /// Set when the gateway shuts down and takes no new work.
     let draining = StreamEnd()
 
@@ -26,6 +27,7 @@ package final class GatewayContext: Sendable {
         self.configuration = configuration
         self.client = client
         self.logger = logger
+        attendance = AttendanceDesk(client: client, gateway: configuration.name)
         let limits = configuration.limits
         watchers = ClientSlots("watches", capacity: limits.watchersMax, clientPercent: limits.clientSharePercent) {
             [metrics] in metrics.count(.watchersRefused)

@@ -58,7 +58,11 @@ package struct Page: Sendable, Hashable {
 
     /// The cluster's own page.
     package static let cluster = Page(path: "/dashboard/cluster", title: "Cluster", file: "cluster.html")
+    static let search = Page(path: "/dashboard/search", title: "Search", file: "search.html")
+    static let keys = Page(path: "/dashboard/keys", title: "Keys", file: "keys.html")
+    static let topics = Page(path: "/dashboard/topics", title: "Topics", file: "topics.html")
     static let queues = Page(path: "/dashboard/queues", title: "Queues", file: "queues.html")
+    static let access = Page(path: "/dashboard/access", title: "Access", file: "access.html")
     /// The gateway's calls, the last page.
     static let api = Page(path: "/dashboard/api", title: "API", file: "api.html")
 }

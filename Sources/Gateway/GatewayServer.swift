@@ -75,6 +75,8 @@ package struct GatewayServer: Service {
         await withTaskCancellationOrGracefulShutdownHandler {
             onListening(listener.port ?? configuration.port)
             await withTaskGroup(of: Void.self) { tasks in
+                tasks.addTask { await services.context.attendance.run() }
+                tasks.addTask { await services.queueHistories.run(services.client) }
                 for stream in services.streams { tasks.addTask { await stream.run() } }
                 if let audit = services.audit { tasks.addTask { await audit.run() } }
                 for work in services.extensions.flatMap(\.background) { tasks.addTask { await work() } }

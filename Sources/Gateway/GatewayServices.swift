@@ -28,6 +28,8 @@ final class GatewayServices: Sendable {
     let writeIDs: WriteIDOffer
     let sqsMoves: MoveTaskRunner
     let firstAttempts = FirstAttempts()
+    let searchPacer = SearchPacer()
+    let queueHistories = QueueHistories()
     /// Milliseconds of a monotonic clock, by which attempts to sign in are counted.
     let monotonicMs: @Sendable () -> Int64
     private let openAPI = Mutex<[UInt8]?>(nil)
@@ -84,7 +86,7 @@ final class GatewayServices: Sendable {
     var streams: [StreamFeed] { extensions.flatMap(\.streams) }
 
     /// All pages; the first one is where `/` leads.
-    var pages: [Page] { extensions.flatMap(\.pages) + [.cluster, .queues, .api] }
+    var pages: [Page] { extensions.flatMap(\.pages) + [.cluster, .search, .keys, .topics, .queues, .access, .api] }
 
     /// Whether the gateway is shutting down and takes no new work.
     var isDraining: Bool { context.isDraining }
@@ -116,6 +118,7 @@ final class GatewayServices: Sendable {
             + GroupRoutes(services: self).routes + WatchRoutes(services: self).routes
             + ScheduleRoutes(services: self).routes
             + QueueRoutes(services: self).routes + QueueMessageRoutes(services: self).routes
+            + InspectionRoutes(services: self).routes
             + AccountRoutes(services: self).routes
             + ClusterRoutes(services: self).routes + PageRoutes(services: self).routes + extensions.flatMap(\.routes)
     }

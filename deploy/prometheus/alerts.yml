@@ -120,6 +120,14 @@ groups:
           summary: A message of queue {{ $labels.queue }} has waited {{ $value | humanizeDuration }}.
           action: Check that its workers run (`stormo queue show`), and add some.
 
+      - alert: StormoQueueWithoutWorker
+        expr: max by (queue) (stormo_queue_unattended) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: Messages wait in queue {{ $labels.queue }}, which has no worker.
+          action: Start a worker, or pause the queue.
+
       - alert: StormoQueueNearRetention
         expr: max by (queue) (stormo_queue_retention_used_ratio) > 0.75
         labels: {severity: warning}

@@ -67,9 +67,11 @@ extension Schema {
 
     private static let messageID = Member.required("id", .text, "The same in every attempt and after every redrive.")
 
+    fileprivate static let peekedState = words([QueueRoutes.readyState] + QueuePage.State.allCases.map(\.rawValue))
+
     fileprivate static let peekedMessage = object(
         [
-            messageID, .required("state", .words(QueuePage.State.self)),
+            messageID, .required("state", .peekedState),
             .required("attempt", .count, "Its deliveries so far."),
             .optional("age_sec", .number.orNull, "In flight: how long its worker has had it; null if that is unknown."),
             .optional("deadline", .moment, "In flight: when it is delivered again."),
@@ -95,6 +97,7 @@ extension Schema {
         .required("max_run_sec", .number.orNull), .required("paused", .flag), .required("owns_topic", .flag),
         .required("settled", .count, "Messages that the queue has finished since its start."),
         .required("dead_open", .count, "Dead letters that were not redriven, discarded or removed by retention."),
+        .optional("unattended", .flag, "Present while messages have waited for 15 s and the queue has no worker."),
     ]).named("Queue")
 
     fileprivate static let message = object(
@@ -111,13 +114,13 @@ extension Schema {
 
 // The operations of QueueRoutes and QueueMessageRoutes.
 extension Operation {
-    private static let queueName = Parameter.path(
+    static let queueName = Parameter.path(
         "name", .plainName(bytesMax: QueueLimits.nameBytesMax), "Letters, digits, `.`, `_` and `-`; not dots alone."
     ).checked { try QueueRoutes.name($0) }
-    private static let invalidQueue = Answer.problem(
+    static let invalidQueue = Answer.problem(
         .unprocessableContent, "invalid_queue", "the queue name is invalid")
-    private static let unknownQueue = Answer.problem(.notFound, "queue_not_found", "the queue does not exist")
-    private static let topicDeleted = Answer.problem(
+    static let unknownQueue = Answer.problem(.notFound, "queue_not_found", "the queue does not exist")
+    static let topicDeleted = Answer.problem(
         .conflict, "topic_deleted", "the queue's topic was deleted; delete the queue and create it again")
     private static let ackWait = Schema.Member.optional(
         "ack_wait_sec", .seconds(msRange: QueueLimits.ackWaitMs),
@@ -133,7 +136,8 @@ extension Operation {
 
     static func listQueues(_ limits: GatewayLimits) -> Operation {
         Operation(
-            "listQueues", .queues, "Lists queues by name.", parameters: [.limit(limits), .cursor],
+            "listQueues", .queues, "Lists queues by name.",
+            parameters: [.query("topic", .text, "Only the queues of this topic."), .limit(limits), .cursor],
             answers: [.json(.page(of: .queue))])
     }
 
@@ -168,13 +172,17 @@ extension Operation {
             "peekMessages", .queues, "Shows messages without taking them.",
             details: "A message whose record was removed from the topic has none of a record's members.",
             parameters: [
-                queueName, .query("state", .words(QueuePage.State.self), isRequired: true), .limit(limits), .cursor,
+                queueName, .query("state", .peekedState, isRequired: true), .limit(limits), .cursor,
             ],
             answers: [
                 .json(
                     .page(
                         of: .peekedMessage,
-                        [.optional("until", .text, "Dead: limits a redrive or discard to the letters that exist now.")])
+                        [
+                            .optional(
+                                "until", .text, "Dead: limits a redrive or discard to the letters that exist now."),
+                            .optional("skipped", .skippedPartitions, "Ready: the partitions that could not be read."),
+                        ])
                 ), unknownQueue, topicDeleted, invalidQueue,
             ])
     }

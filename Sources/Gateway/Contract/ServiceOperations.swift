@@ -143,9 +143,16 @@ extension Operation {
                     .required("topics", .list(.map(.any)).orNull),
                     .required("groups", .list(.map(.any)).orNull),
                     .optional("queues", .list(.queue).orNull),
+                    .optional("backup", backups.orNull, "Null if it could not be read."),
                     .required("others", .list(.text), "Gateways and agents."),
                 ]))
         ])
+
+    private static let backups = Schema.object([
+        .required("age_sec", .number.orNull, "Since the last backup; null if there was none."),
+        .required("copy_age_sec", .number.orNull, "Since its last off-site copy."),
+        .required("interval_sec", .number.orNull, "The longest time between two scheduled backups."),
+    ])
 
     static let history = Operation(
         "getClusterHistory", .cluster, "Returns the request rates and latencies of the last hour.",

@@ -9,7 +9,7 @@ enum GatewayExposition {
     static func text(
         metrics: GatewayMetrics, streams: [StreamFeed] = [], client: [NodeStatistics.Item], nodes: [NodeReport],
         problems: [Diagnosis.Problem]? = nil, groups: [GroupState]? = [], queues: [QueueInfo]? = [],
-        backups: BackupStatus? = nil, tokenValidMs: UInt64? = nil,
+        workers: [String: Int]? = nil, backups: BackupStatus? = nil, tokenValidMs: UInt64? = nil,
         applications: [@Sendable (inout PrometheusText) -> Void] = []
     ) -> String {
         var out = PrometheusText()
@@ -33,6 +33,7 @@ enum GatewayExposition {
         if let problems { write(problems, &out) }
         write(groups ?? [], &out)
         write(queues ?? [], &out)
+        writeWorkers(workers, of: queues ?? [], &out)
         writeCompleteness(groups, queues, &out)
         write(backups ?? BackupStatus(), &out)
         // Without a name, because this route needs no token.
@@ -90,6 +91,13 @@ enum GatewayExposition {
         }
     }
 
+    /// Unknown counts have no samples.
+    private static func writeWorkers(_ counts: [String: Int]?, of queues: [QueueInfo], _ out: inout PrometheusText) {
+        out.begin("stormo_queue_workers", .gauge, "Accounts and addresses that receive from a queue through a gateway.")
+        guard let counts else { return }
+        for queue in queues { out.sample("stormo_queue_workers", [("queue", queue.name)], counts[queue.name] ?? 0) }
+    }
+
     /// An unknown number has no sample.
     private static func write(_ queues: [QueueInfo], _ out: inout PrometheusText) {
         let counts: [(name: String, type: MetricType, help: String, value: (QueueInfo) -> UInt64?)] = [
@@ -101,6 +109,7 @@ enum GatewayExposition {
             ("open_dead_letters", .gauge, "Dead letters that were neither redriven nor discarded.", { $0.deadOpen }),
             ("settled_messages", .gauge, "Messages that a queue has finished since its start.", { $0.settled }),
             ("paused", .gauge, "1 while a queue is paused.", { $0.isPaused ? 1 : 0 }),
+            ("unattended", .gauge, "1 while a queue's messages wait without a worker.", { $0.isUnattended ? 1 : 0 }),
         ]
         for count in counts {
             let name = "stormo_queue_\(count.name)"

@@ -75,6 +75,8 @@ struct ClusterRoutes {
             }
             writer.strings("notes", diagnosis.notes)
             writer.member("failures_tolerated", Redundancy(answers).failuresTolerated)
+            writer.name("backup")
+            if let backups = answers.backups { writer.backups(backups) } else { writer.null() }
             writer.name("ring")
             if let ring = cluster.ring {
                 writer.ring(ring, members.map(\.id), answers.statistics)
@@ -175,6 +177,14 @@ struct ClusterRoutes {
 }
 
 extension JSONWriter {
+    fileprivate mutating func backups(_ status: BackupStatus) {
+        object {
+            $0.member("age_sec", status.ageMs.map { Double($0) / 1_000 })
+            $0.member("copy_age_sec", status.copyAgeMs.map { Double($0) / 1_000 })
+            $0.member("interval_sec", status.intervalMs.map { Double($0) / 1_000 })
+        }
+    }
+
     /// Groups with how far behind they are.
     fileprivate mutating func groups(_ groups: [GroupState]) {
         array { writer in

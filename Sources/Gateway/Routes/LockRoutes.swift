@@ -42,6 +42,8 @@ struct LockRoutes {
                 name, owner: owner, ttlMs: ttlMs, waitMs: UInt64(waitMs), request: call.idempotencyNumber,
                 isResumed: call.unfinishedSince != nil, sinceMs: sinceMs)
         }
+        let visit = waitMs > 0 ? services.context.attendance.begin(call, at: [.lock(name)], as: owner) : nil
+        defer { visit?.end() }
         let wait = LongWait()
         let outcome: LockOutcome
         do {

@@ -10,14 +10,13 @@ struct PageRoutes {
         let first = pages[0].path
         // Links in a page count from its path, so it has only one.
         func redirect(_ path: String, to page: String) -> Route {
-            Route(.get, path, .open) { _ in Response(status: .found, headers: [.location: page]) }
-        }
-        let unlisted = services.extensions.flatMap(\.unlistedPages).map { page in
-            Route(.get, page.path, .open) {
-                try answer(services.files.file(page.file, in: .web), $0, cacheControl: "no-cache")
+            Route(.get, path, .open) { _ in Response(status: .found, headers: [.location: Self.root(from: path) + page])
             }
         }
-        let listed = pages.map { page in Route(.get, page.path, .open) { try show(page, $0) } }
+        let unlisted = services.extensions.flatMap(\.unlistedPages).map { page in
+            Route(.get, page.path, .open) { try show(page.file, at: page.path, $0) }
+        }
+        let listed = pages.map { page in Route(.get, page.path, .open) { try show(page.file, at: page.path, $0) } }
         return listed + unlisted
             + pages.map { redirect("\($0.path)/", to: $0.path) } + [
                 redirect("/", to: first),
@@ -30,13 +29,23 @@ struct PageRoutes {
     /// Where the links to all pages stand in a page's file.
     private static let navigation = "<nav aria-label=\"Pages\"></nav>"
 
-    private func show(_ page: Page, _ call: Call) throws(Problem) -> Response {
-        let file = services.files.file(page.file, in: .web).map { file in
+    /// The relative path from a page to the gateway's root, without a final slash. A proxy may serve that root under a prefix.
+    private static func root(from path: String) -> String {
+        let depth = path.count { $0 == "/" } - 1
+        return depth == 0 ? "." : Array(repeating: "..", count: depth).joined(separator: "/")
+    }
+
+    /// Fills in the navigation, and makes the file's absolute paths relative.
+    private func show(_ name: String, at path: String, _ call: Call) throws(Problem) -> Response {
+        let file = services.files.file(name, in: .web).map { file in
             let links = services.pages.map { other in
-                "<a href=\"\(other.path)\"\(other == page ? " aria-current=\"page\"" : "")>\(other.title)</a>"
+                "<a href=\"\(other.path)\"\(other.path == path ? " aria-current=\"page\"" : "")>\(other.title)</a>"
             }
-            let text = String(buffer: file.content).replacing(
+            var text = String(buffer: file.content).replacing(
                 Self.navigation, with: "<nav aria-label=\"Pages\">\(links.joined())</nav>")
+            for attribute in [" href=\"", " src=\"", " action=\""] {
+                text = text.replacing(attribute + "/", with: attribute + Self.root(from: path) + "/")
+            }
             return StaticFiles.File(content: ByteBuffer(string: text), contentType: file.contentType)
         }
         return try answer(file, call, cacheControl: "no-cache")

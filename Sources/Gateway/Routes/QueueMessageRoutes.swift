@@ -47,7 +47,8 @@ struct QueueMessageRoutes {
     private func receive(_ call: Call) async throws -> Response {
         let (queue, client) = (try QueueRoutes.name(call), services.client)
         let acks = try call.fields().given("ack").map { try Self.receipts($0, of: queue) }
-        return try await respond(to: call) { demand in
+        if let acks { services.context.attendance.release(acks, in: queue) }
+        return try await respond(to: call, from: [queue]) { demand in
             do {
                 let found = try await client.receive(from: queue, demand, acknowledging: acks ?? [])
                 return Received(queue: queue, messages: found.messages, stale: acks == nil ? nil : found.stale)
@@ -61,7 +62,7 @@ struct QueueMessageRoutes {
 
     private func receiveByPriority(_ call: Call) async throws -> Response {
         let (queues, client) = (try call.fields()["queues"].elements.map(\.text), services.client)
-        return try await respond(to: call) { demand in
+        return try await respond(to: call, from: queues) { demand in
             do {
                 return try await client.receive(fromFirstOf: queues, demand).map { Received(queue: $0, messages: $1) }
                     ?? Received()
@@ -70,15 +71,21 @@ struct QueueMessageRoutes {
     }
 
     private func respond(
-        to call: Call, receiving: @escaping @Sendable (QueueDemand) async throws -> Received
+        to call: Call, from queues: [String], receiving: @escaping @Sendable (QueueDemand) async throws -> Received
     ) async throws -> Response {
         let body = try call.fields()
         let demand = try QueueDemand(
             max: body.given("max")?.whole ?? 1, waitMs: UInt64(body.given("wait_ms")?.whole ?? 0),
             ackWaitMs: body.given("ack_wait_sec")?.durationMs)
-        guard demand.waitMs > 0 else { return Self.response(try await receiving(demand)) }
+        let visit = services.context.attendance.begin(call, at: queues.map { .queue($0) })
+        var received = Received()
+        defer { visit.end(holding: received.messages, of: received.queue) }
+        guard demand.waitMs > 0 else {
+            received = try await receiving(demand)
+            return Self.response(received)
+        }
         let wait = LongWait()
-        var received = try await wait.run(for: call, in: services.context) { try await receiving(demand) }
+        received = try await wait.run(for: call, in: services.context) { try await receiving(demand) }
         if wait.hasClientLeft, !received.messages.isEmpty {
             // If this fails, the messages come back at their deadline.
             _ = try? await services.client.release(received.messages.map(\.receipt), in: received.queue)
@@ -112,6 +119,7 @@ struct QueueMessageRoutes {
 
     private func ack(_ call: Call) async throws -> Response {
         let (queue, receipts, _) = try Self.settlement(call)
+        services.context.attendance.release(receipts, in: queue)
         return Self.response(stale: try await services.client.ack(receipts, in: queue))
     }
 

@@ -5,6 +5,9 @@ import Wire
 
 /// Creates, shows, changes and deletes work queues, and looks after their dead letters. `QueueMessageRoutes` serves their workers.
 struct QueueRoutes {
+    /// The state that can be peeked at beside those of `QueuePage.State`.
+    static let readyState = "ready"
+
     let services: GatewayServices
 
     var routes: [Route] {
@@ -32,8 +35,9 @@ struct QueueRoutes {
     private func list(_ call: Call) async throws -> Response {
         let limit = try call.query.integer("limit", in: 1...limits.pageMax) ?? limits.pageDefault
         let after = String(decoding: try PageCursor.place(.queues, in: call.query) ?? [], as: UTF8.self)
+        let named = try await queues(ofTopic: call.query["topic"], for: call.identity)
         let rest = try await services.client.queues(after: after, limit: limit + 1) {
-            call.identity.may(.view, .queue, $0)
+            named?.contains($0) ?? call.identity.may(.view, .queue, $0)
         }
         let last = rest.count > limit ? rest[limit - 1] : nil
         return Response.object {
@@ -41,6 +45,13 @@ struct QueueRoutes {
             $0.queues(rest.prefix(limit))
             $0.member("next_cursor", last.map { PageCursor.text(.queues, Array($0.name.utf8)) })
         }
+    }
+
+    /// Returns the names of a topic's queues that the client may see; nil without a topic.
+    private func queues(ofTopic topic: String?, for identity: Identity) async throws -> Set<String>? {
+        guard let topic else { return nil }
+        let all = try await services.client.queueConfigurations(limit: .max) { identity.may(.view, .queue, $0) }
+        return Set(all.filter { $0.configuration.topic == topic }.map(\.name))
     }
 
     private func describe(_ call: Call) async throws -> Response {
@@ -124,18 +135,28 @@ struct QueueRoutes {
 
     private func peek(_ call: Call) async throws -> Response {
         let name = try Self.name(call)
-        guard let state = try call.query.word("state", QueuePage.State.self) else {
-            throw Problem.invalidParameter("state", "expected in_flight, delayed or dead")
+        let word = call.query["state"] ?? ""
+        let state = QueuePage.State(rawValue: word)
+        guard state != nil || word == Self.readyState else {
+            throw Problem.invalidParameter("state", "expected ready, in_flight, delayed or dead")
         }
         let limit = try call.query.integer("limit", in: 1...limits.pageMax) ?? limits.pageDefault
-        let list = PageCursor.List(state.rawValue)
+        let list = PageCursor.List(word)
         let start = try PageCursor.place(list, in: call.query).map {
             if let start = RecordPosition(messageID: String(decoding: $0, as: UTF8.self)) { return start }
             throw Problem.invalidParameter("cursor", "expected the next_cursor of the page before")
         }
         let memory = try await services.context.memory.reservePage(for: call)
         defer { memory.release() }
-        let page = try await services.client.peek(name, state, from: start, limit: min(limit, QueueLimits.batchMax))
+        let (client, count) = (services.client, min(limit, QueueLimits.batchMax))
+        let page: QueuePage
+        var skipped: [(partition: UInt32, reason: String)]?
+        if let state {
+            page = try await client.peek(name, state, from: start, limit: count)
+        } else {
+            let ready = try await ReadyMessages(of: name, from: start, limit: count, client: client)
+            (page, skipped) = (ready.page, ready.skipped)
+        }
         return Response.object {
             $0.name("items")
             $0.array { writer in
@@ -143,6 +164,7 @@ struct QueueRoutes {
             }
             $0.member("next_cursor", page.next.map { PageCursor.text(list, Array($0.messageID.utf8)) })
             if let until = page.until { $0.member("until", until.description) }
+            if let skipped { $0.skipped(skipped) }
         }
     }
 
@@ -220,11 +242,12 @@ extension JSONWriter {
         member("settled", queue.settled)
         member("dead_open", queue.deadOpen)
         member("owns_topic", settings.ownsTopic)
+        if queue.isUnattended { member("unattended", true) }
     }
 
-    fileprivate mutating func members(of item: QueuePage.Item, _ state: QueuePage.State) {
+    fileprivate mutating func members(of item: QueuePage.Item, _ state: QueuePage.State?) {
         member("id", item.id)
-        member("state", state.rawValue)
+        member("state", state?.rawValue ?? QueueRoutes.readyState)
         member("attempt", item.attempt)
         if let dueMs = item.dueMs {
             member(state == .delayed ? "deliver_at" : "deadline", Timestamp.rfc3339(milliseconds: dueMs))

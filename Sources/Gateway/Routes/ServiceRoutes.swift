@@ -104,7 +104,9 @@ struct ServiceRoutes {
     private func metrics(_ call: Call) async -> Response {
         let client = services.client
         async let known = try? services.accounts.all()
+        async let counted = try? client.workerCounts()
         let answers = try? await services.clusterView.value()
+        let workers = await counted
         let tokenMs = await known?.accounts.remainingLifetimes(nowMs: client.timeOfDayMs).first?.ms
         let credentials = [client.configuration.credentials] + [services.configuration.https].compactMap(\.self)
         let text = GatewayExposition.text(
@@ -112,7 +114,7 @@ struct ServiceRoutes {
             client: client.statistics + Credentials.statistics(of: credentials) + ProcessStatistics.items,
             nodes: answers?.statistics ?? [],
             problems: answers.map { ClusterDiagnosis($0).problems }, groups: answers?.groups,
-            queues: answers?.queues, backups: answers?.backups, tokenValidMs: tokenMs,
+            queues: answers?.queues, workers: workers, backups: answers?.backups, tokenValidMs: tokenMs,
             applications: services.extensions.compactMap(\.metrics))
         return .text(text, type: "text/plain; version=0.0.4; charset=utf-8")
     }

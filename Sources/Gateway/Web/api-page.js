@@ -1,7 +1,7 @@
 // The gateway's calls, from its own description: what each takes and answers, and a way to try it.
 
 import { byId, el, setData, setText } from "./dom.js";
-import { get, session } from "./api.js";
+import { addressOf, get, session } from "./api.js";
 import { report } from "./problems.js";
 import { setUpHealth } from "./health.js";
 import { setUpSignIn } from "./signin.js";
@@ -156,7 +156,7 @@ function field(description, parameter) {
 /** The call as a command for a shell. */
 function curl(method, { address, headers, body }, needsToken) {
     const quoted = (text) => `'${text.replaceAll("'", "'\\''")}'`;
-    const parts = ["curl", method === "get" ? "" : `-X ${method.toUpperCase()}`, quoted(location.origin + address)];
+    const parts = ["curl", method === "get" ? "" : `-X ${method.toUpperCase()}`, quoted(addressOf(address))];
     if (needsToken) parts.push('-H "Authorization: Bearer $TOKEN"');
     for (const [name, value] of Object.entries(headers)) parts.push(`-H ${quoted(`${name}: ${value}`)}`);
     if (body instanceof File) parts.push(`--data-binary ${quoted(`@${body.name}`)}`);
@@ -172,7 +172,7 @@ async function attempt(method, { address, headers, body }, signal, result) {
     result.replaceChildren(head);
     try {
         if (session.token) headers.Authorization = `Bearer ${session.token}`;
-        const response = await fetch(address, { method: method.toUpperCase(), headers, body, signal, cache: "no-store" });
+        const response = await fetch(addressOf(address), { method: method.toUpperCase(), headers, body, signal, cache: "no-store" });
         const kind = response.ok ? "good" : response.status < 500 ? "warn" : "bad";
         const shown = HEADERS.filter((name) => response.headers.has(name)).map((name) => `${name}: ${response.headers.get(name)}`);
         head.replaceChildren(

@@ -4,6 +4,11 @@
 /** How long a call may take before it counts as lost, in milliseconds. */
 const CALL_TIMEOUT_MS = 10_000;
 
+/** The address of one of the gateway's paths. A proxy may serve the gateway under a prefix, which this script's own address shows. */
+export function addressOf(path) {
+    return new URL(`..${path}`, import.meta.url).href;
+}
+
 /** A call that failed: what the gateway said, or that it could not be reached (`status` 0). */
 export class Problem extends Error {
     constructor({ status, code, title, detail, fields = [], retryAfterMs = null, document = {} }) {
@@ -137,7 +142,7 @@ export async function send(path, options = {}) {
     const { changes } = session;
     let response;
     try {
-        response = await fetch(path, { ...options, headers, cache: "no-store", credentials: "same-origin" });
+        response = await fetch(addressOf(path), { ...options, headers, cache: "no-store", credentials: "same-origin" });
     } catch (error) {
         if (options.signal?.aborted && options.signal.reason instanceof Problem) throw options.signal.reason;
         if (error.name === "TimeoutError") throw Problem.unreachable("It did not answer in time.");
@@ -150,21 +155,29 @@ export async function send(path, options = {}) {
     throw problem;
 }
 
-/** Calls the gateway with JSON and returns `{ body, etag }`. */
-export async function call(method, path, { body, headers = {}, timeoutMs = CALL_TIMEOUT_MS } = {}) {
+/** Whether a response has users' values, which are shown and written back but not computed with. */
+const isStored = (path) => /^\/(kv|topics|queues|schedules)\b/.test(path);
+
+/** Keeps the digits of a number that a double would round, such as an id in a job, where the browser can. */
+function keepDigits(_name, value, context) {
+    return typeof value === "number" && context?.source?.length > 15 && context.source !== String(value) ? JSON.rawJSON(context.source) : value;
+}
+
+/** Calls the gateway with JSON, given as `body` or already encoded as `text`, and returns `{ body, etag }`. */
+export async function call(method, path, { body, text = JSON.stringify(body), headers = {}, timeoutMs = CALL_TIMEOUT_MS } = {}) {
     const response = await send(path, {
         method,
         headers: {
             Accept: "application/json",
-            ...(body === undefined ? {} : { "Content-Type": "application/json" }),
+            ...(text === undefined ? {} : { "Content-Type": "application/json" }),
             ...headers,
         },
-        body: body === undefined ? undefined : JSON.stringify(body),
+        body: text,
         signal: AbortSignal.timeout(timeoutMs),
     });
     try {
-        const text = await response.text();
-        return { body: text === "" ? null : JSON.parse(text), etag: response.headers.get("ETag") };
+        const json = await response.text();
+        return { body: json === "" ? null : JSON.parse(json, isStored(path) ? keepDigits : undefined), etag: response.headers.get("ETag") };
     } catch {
         throw Problem.unreachable("Its answer broke off or was not JSON.");
     }

@@ -144,6 +144,7 @@ export function showGroups(groups) {
 function queueState(queue) {
     if (queue.topic_deleted) return { rank: 0, level: "bad", state: "topic deleted" };
     if (queue.lost > 0) return { rank: 1, level: "warn", state: `${number(queue.lost)} lost` };
+    if (queue.unattended) return { rank: 1, level: "warn", state: "no worker" };
     if (queue.ready === null) return { rank: 2, level: "", state: "unknown" };
     return { rank: 3, level: "good", state: "ok" };
 }
@@ -156,7 +157,7 @@ export function showQueues(queues) {
         .sort((a, b) => a.rank - b.rank || b.queue.oldest_ready_age_sec - a.queue.oldest_ready_age_sec);
     queueList.show(judged, ({ queue, level, state }) => el(
         "tr", { data: { queue: queue.name } },
-        el("th", { scope: "row" }, el("a", { href: `/dashboard/queues?queue=${encodeURIComponent(queue.name)}` }, ...breakable(queue.name))),
+        el("th", { scope: "row" }, el("a", { href: `queues?queue=${encodeURIComponent(queue.name)}` }, ...breakable(queue.name))),
         el("td", {}, queue.topic),
         el("td", { class: "n" }, queue.ready === null ? "?" : number(queue.ready)),
         el("td", { class: "n" }, oldest(queue)),

@@ -3,10 +3,11 @@
 import { byId, el, setData, setText } from "./dom.js";
 import { gateway, get, serverNow } from "./api.js";
 import { change, progress } from "./cluster-statistics.js";
-import { fixed, localTime, nothing, number } from "./format.js";
+import { age, fixed, localTime, nothing, number } from "./format.js";
 import { HourChart } from "./hour-chart.js";
 import { poll } from "./poll.js";
 import { setUpHealth } from "./health.js";
+import { setUpSearchField } from "./console.js";
 import { setUpSignIn } from "./signin.js";
 import { showConnections, showEvents, showGroups, showNodes, showQueues, showTopics } from "./cluster-tables.js";
 import { showRingPicture } from "./cluster-ring.js";
@@ -37,6 +38,7 @@ const latency = new HourChart(
 
 setUpSignIn();
 setUpHealth();
+setUpSearchField();
 poll("the cluster", EVERY_MS.overview, async () => {
     overview = await get("/cluster");
     const nodes = [...overview.nodes];
@@ -73,6 +75,13 @@ function renderAge() {
     setText(byId("connection-detail"), isLive ? "asked every 2 s" : "trying");
 }
 
+function backupText(backup) {
+    if (!backup) return "The last backup is unknown.";
+    if (backup.age_sec === null) return "No backup has been saved.";
+    const copy = backup.copy_age_sec === null ? "" : `, and the last off-site copy ${age(backup.copy_age_sec * 1_000)}`;
+    return `The last backup is ${age(backup.age_sec * 1_000)} old${copy}.`;
+}
+
 /** The verdict, and what needs action. */
 function showFindings() {
     const { problems, notes, severity, name, others } = overview;
@@ -82,6 +91,7 @@ function showFindings() {
     const ok = isFragile ? "Tolerates no failure" : "All is well";
     setText(byId("verdict"), { ok, degraded: count, down: "Data cannot be used" }[severity] ?? severity);
     setText(byId("verdict-detail"), `cluster ${name}${others.length > 0 ? `, with ${others.join(", ")}` : ""}`);
+    setText(byId("backup"), backupText(overview.backup));
     const items = [
         ...problems.map(({ text, fix, severity: level }) => el(
             "li", { data: { severity: level } }, text, el("span", { class: "fix" }, fix))),

@@ -1,5 +1,6 @@
 // The two libraries come from Debian packages on the gateway's machine, which may lack them.
 
+import { addressOf } from "./api.js";
 import { report } from "./problems.js";
 import { el } from "./dom.js";
 
@@ -28,7 +29,7 @@ export async function loadLibrary({ part, name, addresses, packageName, place })
 
 function loadScript(address) {
     return new Promise((resume) => {
-        const script = el("script", { src: address, on: { load: () => resume(true), error: () => resume(false) } });
+        const script = el("script", { src: addressOf(address), on: { load: () => resume(true), error: () => resume(false) } });
         document.head.append(script);
     });
 }
@@ -36,7 +37,7 @@ function loadScript(address) {
 /** The status of the answer at an address, which a script element does not reveal; 0 when there is none. */
 async function statusOf(address) {
     try {
-        return (await fetch(address)).status;
+        return (await fetch(addressOf(address))).status;
     } catch {
         return 0;
     }

@@ -1,26 +1,13 @@
 // A table that shows one page of a list of the gateway, and updates it in place.
 
 import { el, setText } from "./dom.js";
-import { Problem, send } from "./api.js";
+import { get } from "./api.js";
+import { refresh } from "./console.js";
 
 const PAGE_ITEMS = 20;
-const TIMEOUT_MS = 10_000;
 
-/** Keeps the digits of an integer beyond 2^53, such as an id in a job, where the browser can. */
-function keepDigits(_name, value, context) {
-    return context?.source && Number.isInteger(value) && !Number.isSafeInteger(value) ? JSON.rawJSON(context.source) : value;
-}
-
-async function fetchPage(path, cursor) {
-    const url = new URL(path, location.href);
-    url.searchParams.set("limit", PAGE_ITEMS);
-    if (cursor) url.searchParams.set("cursor", cursor);
-    const response = await send(url, { signal: AbortSignal.timeout(TIMEOUT_MS) });
-    try {
-        return JSON.parse(await response.text(), keepDigits);
-    } catch {
-        throw Problem.unreachable("Its response was incomplete.");
-    }
+function fetchPage(path, cursor) {
+    return get(`${path}${path.includes("?") ? "&" : "?"}${new URLSearchParams({ limit: PAGE_ITEMS, ...cursor && { cursor } })}`);
 }
 
 export class PagedTable {
@@ -40,8 +27,8 @@ export class PagedTable {
     /** The markup with which each cell was created. A cell stays while that is the same, and so keeps its focus and selection. */
     #markup = new WeakMap();
 
-    /** `columns` are `{ title, kind, show(item) }`, where `kind` is a class. `reload` must lead to a call of `load`. */
-    constructor(section, columns, emptyText, reload) {
+    /** `columns` are `{ title, kind, show(item) }`, where `kind` is a class. */
+    constructor(section, columns, emptyText) {
         this.#section = section;
         this.#columns = columns;
         this.#emptyText = emptyText;
@@ -51,7 +38,7 @@ export class PagedTable {
         const turn = (cursors) => {
             this.#cursors = cursors;
             this.#next.disabled = true;
-            reload();
+            refresh();
         };
         this.#previous.addEventListener("click", () => turn(this.#cursors.slice(0, -1)));
         this.#next.addEventListener("click", () => turn([...this.#cursors, this.#nextCursor]));
@@ -73,13 +60,23 @@ export class PagedTable {
             return this.load(path);
         }
         this.#show(page.items, page.next_cursor, page.next_cursor ? "The list continues on the next page." : this.#emptyText);
+        if (page.skipped?.length > 0) {
+            this.#note.hidden = false;
+            setText(this.#note, page.skipped.map(({ partition, reason }) => `Skipped partition ${partition}: ${reason}.`).join(" "));
+        }
         return page.items;
+    }
+
+    /** Shows a whole list that the caller has loaded. Null hides the section. */
+    show(items, emptyText = this.#emptyText) {
+        this.#section.hidden = items === null;
+        this.#show(items ?? [], null, emptyText);
     }
 
     #show(items, nextCursor, note) {
         const known = new Map([...this.#rows.children].map((row) => [row.dataset.key, row]));
         const rows = items.map((item) => {
-            const key = item.id ?? item.name;
+            const key = item.id ?? item.name ?? item.key;
             const row = known.get(key) ?? el("tr", { data: { key } }, ...this.#columns.map(() => el("td")));
             known.delete(key);
             this.#fill(row, item);

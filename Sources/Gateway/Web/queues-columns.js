@@ -1,15 +1,16 @@
 // The columns of the tables on the queues page. Links and buttons only carry data; the page listens for their clicks.
 
+import { SUMMARY_CHARACTERS_MAX, content, cut, expandable } from "./values.js";
+import { chip, parameter, query } from "./console.js";
 import { age, nothing, number, parseTime, utcTime } from "./format.js";
 import { el, timeElement } from "./dom.js";
 import { serverNow } from "./api.js";
+import { wayAddress } from "./way.js";
 
-const SUMMARY_CHARACTERS_MAX = 100;
-const DETAIL_CHARACTERS_MAX = 10_000;
+/** The ids that a worker's row lists. */
+const HELD_IDS_MAX = 5;
 
-const cut = (text, length) => text.length > length ? `${text.slice(0, length)}…` : text;
 const seconds = (value) => typeof value === "number" ? age(value * 1_000) : nothing;
-const chip = (level, text) => el("span", { class: `chip ${level}` }, text);
 const count = (title, member) => ({ title, kind: "n", show: (item) => number(item[member]) });
 
 /** Shows a time in a schedule's own zone, so that it matches the cron expression. */
@@ -32,36 +33,16 @@ function due(time, timeZone) {
     return [shown, el("span", { class: "muted" }, remainingMs > 0 ? ` in ${age(remainingMs)}` : " due")];
 }
 
-function expandable(summary, detail) {
-    return el("details", {}, el("summary", {}, summary), el("pre", {}, cut(detail, DETAIL_CHARACTERS_MAX)));
-}
-
-function content({ key, key_base64, headers, headers_base64, value, value_base64 }) {
-    if (value === undefined && value_base64 === undefined) return el("span", { class: "muted" }, "The record was removed.");
-    const text = value_base64 === undefined ? JSON.stringify(value) : textOf(value_base64);
-    const detail = JSON.stringify({ key, key_base64, headers, headers_base64, value, value_base64 }, null, 2);
-    return expandable(el("code", {}, cut(text, SUMMARY_CHARACTERS_MAX)), detail);
-}
-
-/** A value that is not JSON is often plain text from the command line. */
-function textOf(base64) {
-    const bytes = Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
-    try {
-        return new TextDecoder("utf-8", { fatal: true }).decode(bytes);
-    } catch {
-        return `${number(bytes.length)} bytes`;
-    }
-}
-
 function reasonOf({ reason }) {
     return reason?.length > SUMMARY_CHARACTERS_MAX ? expandable(cut(reason, SUMMARY_CHARACTERS_MAX), reason) : reason || nothing;
 }
 
-export function queueColumns(isChosen) {
-    const nameOf = ({ name, paused, topic_deleted, lost }) => [
-        el("a", { href: `?queue=${encodeURIComponent(name)}`, "aria-current": isChosen(name) && "true" }, name),
+export function queueColumns() {
+    const nameOf = ({ name, paused, topic_deleted, lost, unattended }) => [
+        el("a", { href: query({ queue: name }), "aria-current": name === parameter("queue") && "true", data: { reveals: "queue" } }, name),
         " ",
         paused ? chip("warn", "paused") : null,
+        unattended ? chip("warn", "no worker") : null,
         topic_deleted ? chip("bad", "topic deleted") : null,
         lost > 0 ? chip("bad", `${number(lost)} lost to retention`) : null,
     ];
@@ -76,25 +57,42 @@ export function queueColumns(isChosen) {
     ];
 }
 
-const job = { title: "Job", kind: "text", show: content };
-const id = { title: "Id", show: (item) => item.id };
+const job = { title: "Job", kind: "text", show: (item) => content(item) };
+const wayLink = (topic, id) => el("a", { href: wayAddress(topic, id) }, id);
+/** `topic()` returns the topic of the queue that is shown. */
+const id = (topic) => ({ title: "Id", show: (item) => wayLink(topic(), item.id) });
 const reason = { title: "Reason", kind: "text", show: reasonOf };
 const dueTime = { title: "Due", show: (item) => due(item.deliver_at) };
 
-export const inFlightColumns = [
-    job, id, count("Attempt", "attempt"),
+export const readyColumns = (topic) => [job, id(topic), { title: "Published", show: (item) => timeElement(item.timestamp) }];
+
+export const workerColumns = (topic) => [
+    { title: "Worker", kind: "text", show: ({ name, address }) => [el("strong", {}, name), ` at ${address}`] },
+    { title: "Gateway", show: ({ gateway }) => gateway },
+    { title: "Last request", show: ({ waiting, seen_at }) => waiting > 0 ? "waiting" : `${age(serverNow() - parseTime(seen_at))} ago` },
+    {
+        title: "Holds", kind: "text",
+        show: ({ messages }) => messages.length === 0 ? nothing : [
+            ...messages.slice(0, HELD_IDS_MAX).flatMap((held) => [wayLink(topic(), held), " "]),
+            messages.length > HELD_IDS_MAX ? `and ${number(messages.length - HELD_IDS_MAX)} more` : null,
+        ],
+    },
+];
+
+export const inFlightColumns = (topic) => [
+    job, id(topic), count("Attempt", "attempt"),
     { title: "Running for", kind: "n", show: (item) => seconds(item.age_sec) },
     { title: "Deadline", show: (item) => timeElement(item.deadline) },
 ];
 
-export const delayedColumns = [job, reason, id, count("Attempts", "attempt"), dueTime];
-export const scheduledColumns = [job, { ...id, kind: "text" }, dueTime];
+export const delayedColumns = (topic) => [job, reason, id(topic), count("Attempts", "attempt"), dueTime];
+export const scheduledColumns = [job, { title: "Id", kind: "text", show: (item) => item.id }, dueTime];
 
-export function deadColumns(mayWrite) {
+export function deadColumns(topic, mayWrite) {
     const button = (label, action, id) => el("button", { type: "button", "aria-label": `${label} ${id}`, data: { action, id } }, label);
     const buttons = ({ id }) => el("span", { class: "buttons" }, button("Retry", "redrive", id), button("Discard", "discard", id));
     return [
-        job, reason, id, count("Attempts", "attempt"), { title: "Died", show: (item) => timeElement(item.dead_at) },
+        job, reason, id(topic), count("Attempts", "attempt"), { title: "Died", show: (item) => timeElement(item.dead_at) },
         { title: "", kind: "controls", show: (item) => mayWrite() ? buttons(item) : null },
     ];
 }

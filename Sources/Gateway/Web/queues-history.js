@@ -1,4 +1,4 @@
-// The samples of queues that this page has taken, with the rates between them. Nothing here touches the document.
+// The samples of queues that the gateway and this page have taken, with the rates between them. Nothing here touches the document.
 
 const MINUTE_MS = 60_000;
 /** The widths of a chart. Samples older than the last one are dropped. */
@@ -26,6 +26,12 @@ export class QueueHistory {
         this.#samples.delete(queue.name);
         this.#samples.set(queue.name, [...samples, { atMs, time: new Date(atMs).toISOString(), queue, rates }]);
         if (this.#samples.size > QUEUES_MAX) this.#samples.delete(this.#samples.keys().next().value);
+    }
+
+    /** Starts a queue's samples again from those of the gateway. */
+    replace(name, stored) {
+        this.#samples.delete(name);
+        for (const sample of stored) this.add({ ...sample, name }, Date.parse(sample.time));
     }
 
     samples(name) {

@@ -1,51 +1,39 @@
 // The queues page: all queues, the jobs of the one that the address names, and the schedules.
 
 import * as columns from "./queues-columns.js";
-import { byId, setData, setText } from "./dom.js";
-import { call, get, serverNow, session } from "./api.js";
-import { duration, localTime, number } from "./format.js";
+import { act, confirmed, may, navigate, parameter, query, requireGrant, startPage, unlessMissing } from "./console.js";
+import { byId, setText } from "./dom.js";
+import { call, get, serverNow } from "./api.js";
+import { duration, number } from "./format.js";
 import { report, resolved } from "./problems.js";
 import { HourChart } from "./hour-chart.js";
 import { PagedTable } from "./paged-table.js";
 import { QueueHistory } from "./queues-history.js";
-import { poll } from "./poll.js";
-import { setUpHealth } from "./health.js";
-import { setUpSignIn } from "./signin.js";
 
 const EVERY_MS = 2_000;
-const STALE_AFTER_MS = 8_000;
+/** The gateway samples every 30 s. */
+const CHART_GAP_MS = 70_000;
 const ACTION_TIMEOUT_MS = 30_000;
 
 const samples = new QueueHistory();
-/** The response of `/session`. */
-let account = {};
 /** The queue whose jobs are shown, and to which the buttons apply. */
 let shown = null;
-let loadedAt = null;
 
-const chosenName = () => new URLSearchParams(location.search).get("queue");
+const chosenName = () => parameter("queue");
 const pathOf = (name) => `/queues/${encodeURIComponent(name)}`;
-const mayWrite = () => shown !== null && !shown.topic_deleted && may("write", "queue", shown.name);
+const mayWrite = () => shown !== null && !shown.topic_deleted && may("manage", "queue", shown.name);
+const topic = () => shown.topic;
 
-/** Predicts the gateway's decision, so that the page offers nothing that would be refused. Without a name, any grant of the kind counts. */
-function may(access, kind, name) {
-    if (!account.grants) return access === "read" || account.role !== "client";
-    return account.grants.some((grant) => {
-        const [, given, ofKind, stem, star] = grant.match(/^(\w+):([^:]+):(.*?)(\*?)$/s);
-        const isNamed = name === undefined || (star ? name.startsWith(stem) : name === stem);
-        const narrower = kind !== "queue" ? [] : access === "read" ? ["view", "manage"] : ["manage"];
-        return [access, "write", ...narrower].includes(given) && [kind, "*"].includes(ofKind) && isNamed;
-    });
-}
-
-const table = (id, list, emptyText) => new PagedTable(byId(id), list, emptyText, () => polling.now());
-const queues = table("queues", columns.queueColumns((name) => name === chosenName()), "There are no queues to show.");
+const table = (id, list, emptyText) => new PagedTable(byId(id), list, emptyText);
+const queues = table("queues", columns.queueColumns(), "There are no queues to show.");
 const schedules = table("schedules", columns.scheduleColumns, "There are no schedules to show.");
 const scheduled = table("scheduled", columns.scheduledColumns, "No job is scheduled for this queue's topic.");
+const workers = table("workers", columns.workerColumns(topic), "No gateway reports a worker.");
 const messages = {
-    dead: table("dead", columns.deadColumns(mayWrite), "There are no dead letters."),
-    in_flight: table("in_flight", columns.inFlightColumns, "No worker has a job."),
-    delayed: table("delayed", columns.delayedColumns, "No job waits for a retry."),
+    ready: table("ready", columns.readyColumns(topic), "No job waits for a worker."),
+    dead: table("dead", columns.deadColumns(topic, mayWrite), "There are no dead letters."),
+    in_flight: table("in_flight", columns.inFlightColumns(topic), "No worker has a job."),
+    delayed: table("delayed", columns.delayedColumns(topic), "No job waits for a retry."),
 };
 
 const compact = new Intl.NumberFormat(undefined, { notation: "compact", maximumFractionDigits: 1 });
@@ -55,42 +43,35 @@ const charts = [
         { name: "Ready", color: "var(--accent)", value: ({ queue }) => queue.ready },
         { name: "In flight", color: "var(--good)", value: ({ queue }) => queue.in_flight },
         { name: "To retry", color: "var(--warn-mark)", value: ({ queue }) => queue.delayed },
-    ], amount),
+    ], amount, CHART_GAP_MS),
     new HourChart(byId("rates-chart"), [
         { name: "Added", color: "var(--accent)", value: ({ rates }) => rates.added },
         { name: "Finished", color: "var(--good)", value: ({ rates }) => rates.finished },
         { name: "Dead", color: "var(--bad)", value: ({ rates }) => rates.dead },
-    ], amount),
+    ], amount, CHART_GAP_MS),
 ];
 
 async function load() {
-    const { changes } = session;
-    account = await get("/session");
-    const mayList = may("read", "queue");
-    if (mayList) resolved("grants");
-    else report("grants", "Your account has no grant for a queue.");
-    const listed = await queues.load(mayList ? "/queues" : null);
-    if (chosenName() === null && listed.length > 0) {
-        history.replaceState(null, "", `?queue=${encodeURIComponent(listed[0].name)}`);
-        polling.now();
-    }
+    const listed = await queues.load(requireGrant(may("view", "queue"), "Your account has no grant for a queue.") ? "/queues" : null);
+    if (chosenName() === null && listed.length > 0) navigate(query({ queue: listed[0].name }), { replace: true });
     const chosen = listed.find(({ name }) => name === chosenName()) ?? await describe(chosenName());
-    if (session.changes !== changes) return;
     if (chosen || !chosenName()) resolved("the chosen queue");
     else report("the chosen queue", `The queue ${chosenName()} does not exist, or your account has no grant for it.`);
-    for (const queue of chosen ? [...listed, chosen] : listed) samples.add(queue, serverNow());
+    if (chosen && chosen.name !== shown?.name) samples.replace(chosen.name, (await get(`${pathOf(chosen.name)}/history`)).samples);
+    if (chosen) samples.add(chosen, serverNow());
     await Promise.all([show(chosen), schedules.load(may("read", "schedule") ? "/schedules" : null)]);
-    loadedAt = Date.now();
-    showFreshness();
 }
 
-async function describe(name) {
-    try {
-        return /^[\w.-]*[\w-][\w.-]*$/.test(name ?? "") && may("read", "queue", name) ? await get(pathOf(name)) : null;
-    } catch (problem) {
-        if (problem.status === 404) return null;
-        throw problem;
-    }
+function describe(name) {
+    return /^[\w.-]*[\w-][\w.-]*$/.test(name ?? "") && may("view", "queue", name) ? unlessMissing(get(pathOf(name))) : null;
+}
+
+async function loadWorkers(queue) {
+    if (queue === null) return workers.show(null);
+    const { items, complete } = await get(`${pathOf(queue.name)}/workers`);
+    if (shown?.name !== queue.name) return;
+    const rows = items.map((worker) => ({ ...worker, id: `${worker.name} ${worker.address} ${worker.gateway}` }));
+    workers.show(rows, complete ? undefined : "The workers are unknown, because the cluster refuses the gateways' reports.");
 }
 
 function show(queue) {
@@ -101,6 +82,7 @@ function show(queue) {
     const hasJobs = queue !== null && !queue.topic_deleted;
     return Promise.all([
         ...Object.entries(messages).map(([state, list]) => list.load(hasJobs ? `${pathOf(queue.name)}/messages?state=${state}` : null)),
+        loadWorkers(hasJobs ? queue : null),
         scheduled.load(hasJobs && may("read", "topic", queue.topic) ? `/topics/${encodeURIComponent(queue.topic)}/scheduled` : null),
     ]);
 }
@@ -115,42 +97,13 @@ function showSummary(queue) {
         `ack wait ${duration(queue.ack_wait_sec * 1_000)}`,
         queue.max_run_sec ? `time limit ${duration(queue.max_run_sec * 1_000)}` : "no time limit",
     ].filter(Boolean).join(" · "));
+    byId("unattended").hidden = !queue.unattended;
+    setText(byId("unattended"), `No worker is receiving from this queue, and the oldest job has waited for ${duration(queue.oldest_ready_age_sec * 1_000)}.`);
     setText(byId("pause"), queue.paused ? "Resume" : "Pause");
     byId("pause").hidden = !mayWrite();
     byId("purge").hidden = !mayWrite() || queue.owns_topic && !may("write", "topic", queue.topic);
     byId("all-letters").hidden = !mayWrite() || queue.dead_open === 0;
     for (const chart of charts) chart.show(samples.samples(queue.name), serverNow(), samples.spanMs(queue.name, serverNow()));
-}
-
-function showFreshness() {
-    if (loadedAt === null) return;
-    const isStale = Date.now() - loadedAt > STALE_AFTER_MS;
-    setData(document.body, "connection", isStale ? "stale" : "live");
-    setText(byId("connection"), isStale ? `Stale since ${localTime(loadedAt)}` : "Live");
-}
-
-function confirmed(question, verb) {
-    const dialog = byId("confirmation");
-    setText(byId("question"), question);
-    setText(byId("confirm"), verb);
-    dialog.returnValue = "";
-    dialog.showModal();
-    return new Promise((resolve) => dialog.addEventListener("close", () => resolve(dialog.returnValue === "yes"), { once: true }));
-}
-
-/** Runs a button's request. A failure stays in the banner until the next action. */
-async function act(button, request) {
-    button.disabled = true;
-    resolved("your last action");
-    try {
-        await request();
-    } catch (problem) {
-        report("your last action", problem);
-        byId("problems").scrollIntoView({ block: "nearest" });
-    } finally {
-        button.disabled = false;
-        polling.now();
-    }
 }
 
 /** Redrives or discards one dead letter or, without an id, all that exist before the question is asked. */
@@ -176,28 +129,9 @@ async function purge({ name, owns_topic }) {
     await call("POST", `${pathOf(name)}/purge`, { timeoutMs: ACTION_TIMEOUT_MS });
 }
 
-byId("queues").addEventListener("click", (event) => {
-    if (!event.target.matches("a") || event.ctrlKey || event.metaKey || event.shiftKey) return;
-    event.preventDefault();
-    history.pushState(null, "", event.target.href);
-    byId("queue").firstElementChild.scrollIntoView({ block: "center", behavior: "smooth" });
-    polling.now();
-});
 byId("dead").addEventListener("click", ({ target }) => target.dataset.id && closeLetters(target, target.dataset.action, target.dataset.id));
 byId("retry-all").addEventListener("click", ({ target }) => closeLetters(target, "redrive"));
 byId("discard-all").addEventListener("click", ({ target }) => closeLetters(target, "discard"));
 byId("pause").addEventListener("click", ({ target }) => act(target, () => call("PATCH", pathOf(shown.name), { body: { paused: !shown.paused } })));
 byId("purge").addEventListener("click", ({ target }) => act(target, () => purge(shown)));
-addEventListener("popstate", () => polling.now());
-// The next user of this browser may have fewer grants.
-session.addEventListener("change", () => {
-    if (!session.isSignedIn) history.replaceState(null, "", location.pathname);
-    show(null);
-    queues.load(null);
-    schedules.load(null);
-});
-
-setUpSignIn();
-setUpHealth();
-const polling = poll("queues", EVERY_MS, load);
-setInterval(showFreshness, 1_000);
+startPage("queues", EVERY_MS, load, () => [show(null), queues.load(null), schedules.load(null)]);

@@ -10,6 +10,8 @@ package struct QueueHealth {
     private static let retentionUsedMax = 0.75
     /// The age from which a backlog gets a note, in milliseconds. It keeps all later records of an owned partition on disk.
     private static let oldBacklogMs: UInt64 = 86_400_000
+    /// The queues without a worker that get a note of their own.
+    private static let unattendedNamedMax = 5
 
     private let queues: [QueueInfo]
     private let isUnknown: Bool
@@ -46,17 +48,28 @@ package struct QueueHealth {
         }
     }
 
-    /// Pauses, stalls, open dead letters, and losses of queues that have caught up.
+    /// Pauses, missing workers, stalls, open dead letters, and losses of queues that have caught up.
     package var notes: [String] {
         if isUnknown { return ["the queues could not be read: 'stormo queue list' names the cause"] }
         let losses = queues.filter { $0.lost > 0 && !Self.isLosing($0) && !$0.hasRecentLoss }.map(Self.loss)
         let pauses = queues.filter(\.isPaused).map { "queue '\($0.name)' is paused" }
-        let backlogs = queues.compactMap(Self.stall) + queues.compactMap(Self.oldBacklog)
+        let backlogs = missingWorkers + queues.compactMap(Self.stall) + queues.compactMap(Self.oldBacklog)
         return pauses + backlogs + losses
             + queues.filter { $0.deadOpen > 0 }.map { queue in
                 let topic = queue.configuration.deadLetterTopic ?? "?"
                 return "queue '\(queue.name)' has sent \(Self.count(queue.deadOpen, "dead letter")) to topic '\(topic)'"
             }
+    }
+
+    private var missingWorkers: [String] {
+        let unattended = queues.filter(\.isUnattended)
+        let named = unattended.prefix(Self.unattendedNamedMax).map { queue in
+            let messages = queue.ready.map { Self.count($0, "ready message") } ?? "ready messages"
+            return "queue '\(queue.name)' has \(messages) and no worker"
+        }
+        let others = UInt64(unattended.count - named.count)
+        return others == 0
+            ? named : named + ["messages wait without a worker in \(Self.count(others, "further queue"))"]
     }
 
     private static func stall(of queue: QueueInfo) -> String? {

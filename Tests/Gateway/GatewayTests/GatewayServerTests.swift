@@ -210,7 +210,7 @@ import WireTransport
                 first.headers.split(separator: "\r\n").first { $0.hasPrefix("etag: ") }?.dropFirst(6))
             #expect(
                 try await HTTPExchange(port, "GET /web/fleet.html", headers: ["If-None-Match: \(tag)"]).status == "304")
-            #expect(try await HTTPExchange(port, "GET /").headers.contains("location: /dashboard"))
+            #expect(try await HTTPExchange(port, "GET /").headers.contains("location: ./dashboard"))
             for path in [
                 "/web/../fleet.html", "/web/..%2f..%2f..%2fetc%2fpasswd", "/web//etc/passwd", "/web/",
                 "/lib/leaflet/%2e%2e/x", "/dashboard/energy", "/dashboard/cluster",

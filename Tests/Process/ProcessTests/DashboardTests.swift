@@ -55,6 +55,11 @@ extension ProcessTests {
                 ])
         }
 
+        @Test(.enabled(if: hasBrowser, "no chromium: install Debian's package chromium"))
+        func `the console finds a job, edits a key and manages access, within each user's grants`() async throws {
+            try await run("console.py", apps: "none")
+        }
+
         /// Runs a script of `Tests/Process/BrowserTests` against a new cluster that has the agents of `apps`, and `agents`.
         private func run(
             _ script: String, apps: String, agents: [String] = [], environment: [String: String] = [:]

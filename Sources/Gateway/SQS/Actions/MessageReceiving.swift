@@ -29,7 +29,7 @@ struct MessageReceiving: Sendable {
     func receive() async throws -> SQSOutput.Members {
         let cached = request.service.cachedQueue(request.queueName)
         let queue = if let cached { cached } else { try await request.deadline.runOnce(request.readQueue) }
-        let messages = try await takeMessages(from: queue)
+        let messages = try await takeListedMessages(from: queue)
         guard !messages.isEmpty else { return [] }
         let firstReceivesMs =
             wants(Self.firstReceiveName) ? await FirstReceives(request: request, queue: queue).times(of: messages) : []
@@ -42,6 +42,15 @@ struct MessageReceiving: Sendable {
         let isSmall = messages.reduce(0) { $0 + $1.record.encodedCount } <= GatewayMemory.smallBytesMax
         // Digests of megabytes would hold up the loop's other connections.
         return isSmall ? try render() : try await Task.detached(operation: render).value
+    }
+
+    /// Lists the client as a worker of the queue, and as the holder of its messages.
+    private func takeListedMessages(from queue: QueueDescription) async throws -> [QueueMessage] {
+        let visit = request.service.context.attendance.begin(request.call, at: [.queue(queue.name)])
+        var messages: [QueueMessage] = []
+        defer { visit.end(holding: messages, of: queue.name) }
+        messages = try await takeMessages(from: queue)
+        return messages
     }
 
     private func takeMessages(from queue: QueueDescription) async throws -> [QueueMessage] {

@@ -61,6 +61,7 @@ struct MessageSettling: Sendable {
     /// Returns the stale receipts.
     private func apply(_ verdict: Verdict, to receipts: [QueueReceipt]) async throws -> [QueueReceipt] {
         let (client, queue) = (request.client, request.queueName)
+        if verdict == .delete { request.service.context.attendance.release(receipts, in: queue) }
         return switch verdict {
         case .delete: try await client.ack(receipts, in: queue)
         case .hide(let seconds):

@@ -50,6 +50,8 @@ public struct QueueInfo: Hashable, Sendable {
     public var deadClosed: UInt64 = 0
     /// Whether messages were counted as lost within the last day, or will be by the next receive.
     package var hasRecentLoss = false
+    /// Whether messages have waited for a while although no worker is known.
+    package var isUnattended = false
     /// The most open letters that the dead-letter topic can have; nil if that is unknown.
     var deadOpenMax: UInt64?
 

@@ -91,6 +91,7 @@ struct QueueListing: Sendable {
             guard let appendedMs = found[place]?.appendedMs, appendedMs > 0 else { continue }
             described[queue].partitions[partition].oldestReadyAgeMs = nowMs - min(nowMs, appendedMs)
         }
+        await markUnattended(&described, queues)
         var origins: [TopicID: TopicOrigin?] = [:]
         for (queue, partition, place, topic) in exposed {
             let use = RetentionUse(topic.configuration)

@@ -55,10 +55,7 @@ public struct QueuePage: Sendable {
             let partition = queue.partition(index)
             let (state, nowMs) = (try await partition.state(), queue.client.router.nowMs)
             var cache = QueueRecords()
-            while wanted == .delayed, case let missing = cache.shelves.missing(in: state), !missing.isEmpty {
-                let loaded = try await partition.load(missing)
-                do { try cache.insert(loaded) } catch { throw QueueDirectory.unreadable(queue.name, error) }
-            }
+            if wanted == .delayed { cache = try await partition.shelves(of: state) }
             let messages =
                 wanted == .delayed
                 ? state.delayedMessages(cache.shelves, nowMs: nowMs)

@@ -99,9 +99,9 @@ final class Router: Sendable {
     }
 
     func batches(
-        _ topic: TopicInfo, partition: UInt32, from offset: Offset
+        _ topic: TopicInfo, partition: UInt32, from offset: Offset, bytesMax: Int = ClientLimits.batchFetchBytes
     ) async throws(ClientError) -> [RecordBatch] {
-        try await fetcher.batches(topic, partition: partition, from: offset)
+        try await fetcher.batches(topic, partition: partition, from: offset, bytesMax: UInt32(bytesMax))
     }
 
     func append(_ batch: RecordBatch, topic: String, partition: PartitionID) async throws(ClientError) -> Offset {

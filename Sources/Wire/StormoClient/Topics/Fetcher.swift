@@ -29,9 +29,8 @@ final class Fetcher: Sendable {
 
     /// See `StormoClient.batches`.
     func batches(
-        _ topic: TopicInfo, partition: UInt32, from offset: Offset
+        _ topic: TopicInfo, partition: UInt32, from offset: Offset, bytesMax: UInt32
     ) async throws(ClientError) -> [RecordBatch] {
-        let bytesMax = UInt32(ClientLimits.batchFetchBytes)
         let answer = try await ask(topic.name, partition, topic.id, 0) { id, _ in
             .fetch(Fetch(partition: id, offset: offset, bytesMax: bytesMax, waitMs: 0))
         }

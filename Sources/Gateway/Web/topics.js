@@ -1,0 +1,157 @@
+// The topics page: all topics, and the records, delayed records, queues and groups of the one that the address names.
+
+import { RecordSearch, recordCount, skippedText, topicSource } from "./record-search.js";
+import { act, chip, confirmed, may, navigate, onSubmit, openForm, parameter, query, readsEverything, requireGrant, segment, startPage, unlessMissing } from "./console.js";
+import { age, nothing, number } from "./format.js";
+import { bodyWithValue, content, cut, keyOf } from "./values.js";
+import { byId, el, setText, timeElement } from "./dom.js";
+import { call, get } from "./api.js";
+import { groupsOf, wayAddress } from "./way.js";
+import { report, resolved } from "./problems.js";
+import { PagedTable } from "./paged-table.js";
+import { scheduledColumns } from "./queues-columns.js";
+
+const NEWEST_RECORDS = 20;
+
+const search = new RecordSearch(byId("search"));
+/** The topic that is shown, and the query for which its records were loaded. */
+let shown = null;
+let loadedQuery = null;
+
+const pathOf = (name) => `/topics/${segment(name)}`;
+const unread = (topic) => topic.partitions.filter(({ next_offset }) => next_offset === null).length;
+
+const topics = new PagedTable(byId("topics"), [
+    {
+        title: "Topic", kind: "text",
+        show: (topic) => [
+            el("a", { href: query({ topic: topic.name }), "aria-current": topic.name === parameter("topic") && "true", data: { reveals: "topic" } }, topic.name),
+            " ", unread(topic) > 0 ? chip("warn", `${unread(topic)} unreadable`) : null,
+        ],
+    },
+    { title: "Partitions", kind: "n", show: ({ partitions }) => number(partitions.length) },
+    { title: "Records", kind: "n", show: (topic) => unread(topic) > 0 ? "unknown" : number(recordCount(topic)) },
+], "There are no topics to show.");
+
+const records = new PagedTable(byId("records"), [
+    { title: "Value", kind: "text", show: (record) => content(record, parameter("contains")) },
+    { title: "Key", show: (record) => cut(keyOf(record) ?? nothing, 24) },
+    { title: "Published", show: ({ published_at }) => timeElement(published_at) },
+    { title: "Its way", show: ({ id }) => el("a", { href: wayAddress(shown.name, id) }, id) },
+], "No record was found.");
+
+const cancelButton = ({ id }) => el("button", { type: "button", "aria-label": `Cancel ${id}`, data: { id } }, "Cancel");
+const delayed = new PagedTable(byId("delayed"), [
+    ...scheduledColumns, { title: "", kind: "controls", show: (item) => may("write", "topic", shown.name) ? cancelButton(item) : null },
+], "No record is delayed.");
+
+/** A sum is unknown if one of its terms is. */
+const known = (values, combine) => values.includes(null) ? null : values.reduce(combine, 0);
+const readers = new PagedTable(byId("readers"), [
+    { title: "Reader", kind: "text", show: ({ name, href }) => href ? el("a", { href }, name) : name },
+    { title: "Kind", show: ({ kind }) => kind },
+    { title: "Lag", kind: "n", show: ({ lag }) => lag === null ? "unknown" : number(lag) },
+    { title: "Oldest", kind: "n", show: ({ seconds }) => seconds ? age(seconds * 1_000) : nothing },
+], "No queue or consumer group that your account may see reads this topic.");
+
+async function loadReaders({ name: topic }) {
+    const [queues, groups] = await Promise.all([may("view", "queue") ? get(`/queues${query({ topic })}`) : { items: [] }, groupsOf(topic)]);
+    if (shown?.name !== topic) return;
+    readers.show(may("view", "queue") || readsEverything() ? [
+        ...queues.items.map(({ name, ready, oldest_ready_age_sec }) => (
+            { id: `queue ${name}`, name, kind: "queue", lag: ready, seconds: oldest_ready_age_sec, href: `queues${query({ queue: name })}` })),
+        ...groups.map(({ name, members, partitions }) => ({
+            id: `group ${name}`, name, kind: `group, members: ${members.length}`, lag: known(partitions.map(({ lag }) => lag), (a, b) => a + b),
+            seconds: known(partitions.map(({ lag_seconds }) => lag_seconds), (a, b) => Math.max(a, b)),
+        })),
+    ] : null);
+}
+
+/** Starts the search that the address names. Without one it shows the newest records, again and again while they are followed. */
+async function loadRecords(topic) {
+    const conditions = { key: parameter("key"), contains: parameter("contains") };
+    const isSearch = Boolean(conditions.key || conditions.contains);
+    const isNew = loadedQuery !== location.search;
+    byId("follow").parentElement.hidden = isSearch;
+    if (isNew) {
+        const { text, by } = byId("filter").elements;
+        [text.value, by.value] = [conditions.key ?? conditions.contains ?? "", conditions.key ? "key" : "contains"];
+        search.clear();
+        byId("skipped").replaceChildren();
+        records.show([], isSearch ? "No record has been found so far." : "Loading…");
+    }
+    const address = location.search;
+    if (isSearch && isNew) {
+        const found = [];
+        search.start([topicSource(topic, conditions)], (match) => {
+            // The matches of one response are shown together.
+            found.push(match);
+            queueMicrotask(() => match === found.at(-1) && records.show(found));
+        });
+    } else if (!isSearch && (isNew || byId("follow").checked)) {
+        const { items, skipped } = await get(`${pathOf(topic.name)}/search?limit=${NEWEST_RECORDS}`);
+        if (address !== location.search || shown === null) return;
+        records.show(items, skipped.length > 0 ? "The partitions that could be read have no records." : "The topic has no records.");
+        byId("skipped").replaceChildren(...skipped.map((partition) => el("li", {}, skippedText(topic.name, partition))));
+    }
+    loadedQuery = address;
+}
+
+function show(topic) {
+    if (topic?.name !== shown?.name) {
+        setText(byId("outcome"), "");
+        readers.show(null);
+    }
+    shown = topic;
+    byId("topic").hidden = topic === null;
+    const mayRead = topic !== null && may("read", "topic", topic.name);
+    if (!mayRead) {
+        search.clear();
+        records.show(null);
+        loadedQuery = null;
+    }
+    if (topic) {
+        const { partitions, replication_factor, retention_ms, cleanup } = topic.configuration;
+        setText(byId("topic-name"), topic.name);
+        setText(byId("topic-settings"), [
+            `partitions: ${partitions}`, `replicas: ${replication_factor}`, `retention: ${retention_ms ? age(retention_ms) : "no time limit"}`,
+            cleanup === "compact" && "compacted",
+        ].filter(Boolean).join(" · "));
+        byId("publish").hidden = !may("publish", "topic", topic.name);
+    }
+    return Promise.all([mayRead && loadRecords(topic), delayed.load(mayRead ? `${pathOf(topic.name)}/scheduled` : null), topic && loadReaders(topic)]);
+}
+
+async function load() {
+    const listed = await topics.load(requireGrant(may("view", "topic"), "Your account has no grant to view a topic.") ? "/topics" : null);
+    if (parameter("topic") === null && listed.length > 0) return navigate(query({ topic: listed[0].name }), { replace: true });
+    const name = parameter("topic") ?? "";
+    const mayAsk = /^[\w.-]*[\w-][\w.-]*$/.test(name) && may("view", "topic", name);
+    const topic = listed.find((other) => other.name === name) ?? (mayAsk ? await unlessMissing(get(pathOf(name))) : null);
+    if (topic || !name) resolved("the chosen topic");
+    else report("the chosen topic", `The topic ${name} does not exist, or your account has no grant for it.`);
+    await show(topic);
+}
+
+byId("filter").addEventListener("submit", (event) => {
+    event.preventDefault();
+    const { text, by } = event.target.elements;
+    loadedQuery = null;
+    navigate(query({ topic: shown.name, [by.value]: text.value }));
+});
+byId("delayed").addEventListener("click", ({ target }) => target.dataset.id && act(target, async () => {
+    const [{ name }, { id }] = [shown, target.dataset];
+    if (await confirmed(`Cancel the delayed record ${id}? It will never be published.`, "Cancel the record")) {
+        await call("DELETE", `${pathOf(name)}/scheduled/${segment(id)}`);
+    }
+}));
+byId("publish").addEventListener("click", () => openForm(byId("record")));
+onSubmit(byId("record"), async ({ key, format, value, delay }) => {
+    const members = { key: key.value || undefined, delay_sec: Number(delay.value) || undefined };
+    const { body } = await call("POST", `${pathOf(shown.name)}/records`, { text: `{"records":[${bodyWithValue(format.value, value.value, members)}]}` });
+    const [{ partition, offset, deliver_at }] = body.offsets;
+    const id = `${partition}@${offset}`;
+    byId("outcome").replaceChildren(...deliver_at ? ["Delayed until ", timeElement(deliver_at)] : ["Published as ", el("a", { href: wayAddress(shown.name, id) }, id)]);
+    byId("record").closest("dialog").close();
+});
+startPage("topics", 2_000, load, () => [show(null), topics.load(null)]);
