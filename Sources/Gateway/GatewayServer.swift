@@ -75,11 +75,14 @@ package struct GatewayServer: Service {
         await withTaskCancellationOrGracefulShutdownHandler {
             onListening(listener.port ?? configuration.port)
             await withTaskGroup(of: Void.self) { tasks in
+                tasks.addTask { await services.context.attendance.run() }
+                tasks.addTask { await services.queueHistories.run(services.client) }
                 for stream in services.streams { tasks.addTask { await stream.run() } }
                 if let audit = services.audit { tasks.addTask { await audit.run() } }
                 for work in services.extensions.flatMap(\.background) { tasks.addTask { await work() } }
                 if configuration.servesSQS { tasks.addTask { await services.sqsMoves.run() } }
                 tasks.addTask { await prepareTokens() }
+                tasks.addTask { await services.accounts.storeUses(in: services.client) }
                 tasks.addTask {
                     _ = try? await answer(.debug, "write ids are not offered yet") {
                         try await services.writeIDs.open()

@@ -29,6 +29,8 @@ final class GatewayServices: Sendable {
     let writeIDs: WriteIDOffer
     let sqsMoves: MoveTaskRunner
     let firstAttempts = FirstAttempts()
+    let searchPacer = SearchPacer()
+    let queueHistories = QueueHistories()
     /// Milliseconds of a monotonic clock, by which attempts to sign in are counted.
     let monotonicMs: @Sendable () -> Int64
     private let openAPI = Mutex<[UInt8]?>(nil)
@@ -66,10 +68,8 @@ final class GatewayServices: Sendable {
             configured: configuration.users, maxAgeMs: limits.accountsMs, nowMs: settledMs, load: accounts)
         passwords = PasswordChecker(waitingMax: limits.signInsWaitingMax, metrics: context.metrics)
         tokens = TokenService(
-            lifetimeSeconds: configuration.tokenLifetimeSeconds, rememberedMax: limits.tokensRememberedMax
-        ) { () async throws(ClientError) in
-            try await SigningKey.load(from: client)
-        }
+            lifetimeSeconds: configuration.tokenLifetimeSeconds, rememberedMax: limits.tokensRememberedMax,
+            maxAgeMs: limits.accountsMs, store: ClusterSessionStore(client: client))
         signIns = Mutex(SignInLimiter(countersMax: limits.signInCountersMax, logger: context.logger))
         audit = configuration.auditTopic.map {
             AuditTrail(topic: $0, gateway: configuration.name, client: client, logger: context.logger)
@@ -92,7 +92,7 @@ final class GatewayServices: Sendable {
     var streams: [StreamFeed] { extensions.flatMap(\.streams) }
 
     /// All pages; the first one is where `/` leads.
-    var pages: [Page] { extensions.flatMap(\.pages) + [.cluster, .queues, .api] }
+    var pages: [Page] { extensions.flatMap(\.pages) + [.cluster, .search, .keys, .topics, .queues, .access, .api] }
 
     /// Whether the gateway is shutting down and takes no new work.
     var isDraining: Bool { context.isDraining }
@@ -124,6 +124,8 @@ final class GatewayServices: Sendable {
             + GroupRoutes(services: self).routes + WatchRoutes(services: self).routes
             + ScheduleRoutes(services: self).routes
             + QueueRoutes(services: self).routes + QueueMessageRoutes(services: self).routes
+            + InspectionRoutes(services: self).routes
+            + AccountRoutes(services: self).routes
             + ClusterRoutes(services: self).routes + PageRoutes(services: self).routes + extensions.flatMap(\.routes)
     }
 }

@@ -42,6 +42,14 @@ groups:
           summary: A certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}.
           action: Run `stormo cert renew` and copy the files there; no restart is needed.
 
+      - alert: StormoTokenExpires
+        expr: min(stormo_token_valid_seconds) < 7 * 86400
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: A token expires in {{ $value | humanizeDuration }}.
+          action: Run `stormo doctor`, which names it, and then `stormo token rotate`.
+
       - alert: StormoRequestsSlow
         expr: >-
           histogram_quantile(0.99, sum by (operation, le)
@@ -111,6 +119,14 @@ groups:
         annotations:
           summary: A message of queue {{ $labels.queue }} has waited {{ $value | humanizeDuration }}.
           action: Check that its workers run (`stormo queue show`), and add some.
+
+      - alert: StormoQueueWithoutWorker
+        expr: max by (queue) (stormo_queue_unattended) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: Messages wait in queue {{ $labels.queue }}, which has no worker.
+          action: Start a worker, or pause the queue.
 
       - alert: StormoQueueNearRetention
         expr: max by (queue) (stormo_queue_retention_used_ratio) > 0.75

@@ -15,12 +15,13 @@ final class SQSExchange: Sendable {
         let signature: SignatureV4
         /// Nil for a made-up key on a trusted host.
         let secret: String?
+        var use: TokenUse?
     }
 
     private struct State {
         /// A failure is a transient refusal that waits for the body, because a receive must not get it.
         var signer: Result<Signer, SQSError>?
-        var lookup: Result<Accounts, any Error>?
+        var lookup: Result<KnownAccounts, any Error>?
         var lookupMs: UInt64 = 0
         var action: SQSAction?
         var audited: (identity: Identity, queue: String)?
@@ -60,7 +61,7 @@ final class SQSExchange: Sendable {
 
     func lookUpAccounts() async {
         let startMs = SystemClock.monotonicMs
-        let lookup: Result<Accounts, any Error>
+        let lookup: Result<KnownAccounts, any Error>
         do { lookup = .success(try await pipeline.authenticator.accounts.all()) } catch { lookup = .failure(error) }
         state.withLock { ($0.lookup, $0.lookupMs) = (lookup, SystemClock.monotonicMs - startMs) }
     }
@@ -68,12 +69,10 @@ final class SQSExchange: Sendable {
     private func findSigner() throws -> Signer? {
         let signature = try SignatureV4(authorization: headers.fields[.authorization])
         let directory = pipeline.authenticator.accounts
-        let accounts = try state.withLock(\.lookup)?.get() ?? directory.allIfKnown
+        let known = try state.withLock(\.lookup)?.get() ?? directory.allIfKnown
         if signature.keyID.hasPrefix(AccessKey.idPrefix) {
-            guard let accounts else { return nil }
-            if let token = accounts.token(ofAccessKey: signature.keyID, nowMs: directory.nowMs()),
-                let key = token.accessKey
-            {
+            guard let known else { return nil }
+            if let (identity, key, use) = known.holder(ofAccessKey: signature.keyID, nowMs: directory.nowMs()) {
                 // While a leap is on probation, this host's clock has its date, and a caller may have the one from before.
                 let leads = service.context.client.leads
                 let timeMs = service.context.client.timeOfDayMs.less(-leads.leadMs)
@@ -81,10 +80,10 @@ final class SQSExchange: Sendable {
                 try signature.checkCoverage(
                     date: headers.fields[.amzDate] ?? "", hasTarget: headers.fields.contains(.amzTarget), nowMs: nowMs,
                     hostMs: SystemClock.wallMs)
-                return Signer(identity: token.identity, signature: signature, secret: key.secret)
+                return Signer(identity: identity, signature: signature, secret: key.secret, use: use)
             }
         } else {
-            guard let isTrusted = pipeline.isTrusted(.none, headers) ?? accounts?.isEmpty else { return nil }
+            guard let isTrusted = pipeline.isTrusted(.none, headers) ?? known?.accounts.isEmpty else { return nil }
             if isTrusted {
                 let identity = try AccessPolicy.identity(for: .operator, showing: .none, isOpen: true)
                 return Signer(identity: identity, signature: signature, secret: nil)
@@ -118,6 +117,7 @@ final class SQSExchange: Sendable {
             do { try service.signatures.verify(signer.signature, of: call, secret: secret) } catch {
                 throw try rejecting(error, from: call.network)
             }
+            signer.use?.record()
         }
         let admission = Result { try limitRate(of: signer.get().identity.name) }
         let (action, input) = try dialect.parse(call.body, query: call.record.query)

@@ -1,6 +1,7 @@
 import ArgumentParser
 import CommandKit
 import Diagnosis
+import Gateway
 import JSON
 import Settings
 import StormoClient
@@ -28,7 +29,11 @@ struct DoctorCommand: AsyncParsableCommand {
                     try await client.reach(from: node, waitMs: 1_000)
                 }
                 async let stopped = Self.applicationProblems(client)
-                return DoctorReport(try await found, await reached, applications: await stopped)
+                // An observer may not read them.
+                async let accounts = client.cluster?.ring == nil ? nil : try? Accounts.load(from: client)
+                let expiring = await accounts?.expiringTokens(nowMs: client.timeOfDayMs) ?? []
+                return DoctorReport(try await found, await reached, applications: await stopped).noting(
+                    expiringTokens: expiring)
             }
         }
         format.print(report, items: report.checks, lines: report.lines)
