@@ -1,9 +1,9 @@
 import Glibc
-import StormoClient
 import Testing
 import Wire
 
 @testable import CommandKit
+@testable import StormoClient
 
 extension ProcessTests {
     /// Restores and unclean elections lose no job and change no answer, and backups run by themselves.
@@ -29,6 +29,8 @@ extension ProcessTests {
         }
 
         private func createOwningQueue(_ topic: TopicConfiguration, by client: StormoClient) async throws {
+            // The queue would give its topic at least as many replicas as the ring has.
+            _ = try await OwnedTopic(client: client, name: "jobs").create(for: "q", topic)
             _ = try await client.ensureQueue("q", QueueConfiguration(topic: "jobs", ackWaitMs: 600_000), owning: topic)
         }
 
