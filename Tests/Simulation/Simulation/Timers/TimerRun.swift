@@ -103,7 +103,8 @@ final class TimerRun {
                 require(
                     hasFired ? dueMs <= nowMs : nowMs < dueMs + 1_000, "leap",
                     "record \(number) is due at \(dueMs), and it is \(nowMs)")
-                return hasFired
+                // One that is due may be on its way when the time of day goes back.
+                return hasFired || dueMs <= nowMs
             }
             if dice.chance(0.3) { cluster.leadMs = [0, -4_000, 4_000, -60_000, 60_000][dice.pick(0...4)] }
         }
