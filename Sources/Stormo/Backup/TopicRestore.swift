@@ -46,7 +46,13 @@ struct TopicRestore: Sendable {
 
     /// This cluster's time at the time of day that the saved one showed at `savedMs`. Zero stays.
     private func rebased(_ savedMs: UInt64) -> UInt64 {
-        savedMs == 0 ? 0 : client.leads.clusterMs(ofTimeOfDayMs: entry.manifest.leads.timeOfDayMs(ofClusterMs: savedMs))
+        let (saved, present) = (entry.manifest.leads, client.leads)
+        // A lead that this cluster has taken since does not concern what came before it.
+        let sharedEndMs =
+            present.periods.starts(with: saved.periods)
+            ? present.periods.dropFirst(saved.periods.count).first?.fromMs : nil
+        guard savedMs > sharedEndMs ?? 0 else { return savedMs }
+        return present.clusterMs(ofTimeOfDayMs: saved.timeOfDayMs(ofClusterMs: savedMs))
     }
 
     private func append(_ partition: BackupManifest.Partition, to id: PartitionID, keepsTimes: Bool) async throws {

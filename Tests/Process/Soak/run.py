@@ -170,5 +170,8 @@ class Run:
                 yield f"status reports {problem['kind']}: {problem['text']}"
 
     async def _unreported_clock(self):
-        if not any("clock" in problem["kind"] for problem in (await self.cluster.status())["problems"]):
+        status = await self.cluster.status()
+        # Clocks that all leap back cannot be told from a correction, so that is a note.
+        is_noted = any("the clocks were ahead" in note for note in status.get("notes", ()))
+        if not is_noted and not any("clock" in problem["kind"] for problem in status["problems"]):
             yield "status reports no problem with the clocks"
