@@ -33,6 +33,7 @@ struct AlertRoutes {
 
     /// Lists the open alerts about drones, and then those about deliveries.
     private func alerts(_ call: Call) async throws -> Response {
+        await statistics.waitForFirstReading()
         guard let alerts = statistics.details()?.alerts else { throw Problem.fleetStarting }
         let ofDrones = try await statistics.drones().alerts
         return Response.object(capacity: 1_024) {

@@ -36,8 +36,7 @@ struct FleetRoutes {
     ]
 
     private func showStatistics(_ call: Call) async throws -> Response {
-        // A balancer uses a gateway as soon as it is ready, which can be a moment before the first reading: wait up to 2 s.
-        for _ in 0..<40 where statistics.deliveries() == nil { try? await Task.sleep(for: .milliseconds(50)) }
+        await statistics.waitForFirstReading()
         let drones = try await statistics.drones()
         guard let deliveries = statistics.deliveries() else { throw Problem.fleetStarting }
         return Response.object(capacity: 1_024) {
@@ -66,6 +65,7 @@ struct FleetRoutes {
 
     /// The last hour, minute by minute.
     private func serviceLevels(_ call: Call) async throws -> Response {
+        await statistics.waitForFirstReading()
         guard let minutes = statistics.details()?.minutes else { throw Problem.fleetStarting }
         return Response.object(capacity: 64 + minutes.count * 256) {
             $0.member("count", minutes.count)

@@ -31,6 +31,8 @@ final class FleetStatistics: Sendable {
     private static let quietAtOnceMax = 100
     /// Pauses after a failure, in ms.
     private static let pauseMs: ClosedRange<UInt64> = 500...10_000
+    private static let firstReadingWaitMs: UInt64 = 2_000
+    private static let firstReadingPollMs: UInt64 = 50
 
     private struct State {
         var levels: ServiceLevels?
@@ -48,6 +50,14 @@ final class FleetStatistics: Sendable {
         self.client = client
         self.maxAgeMs = maxAgeMs
         self.logger = logger
+    }
+
+    /// Waits a moment unless the deliveries have been read. A balancer uses a gateway as soon as it is ready, which can be earlier.
+    func waitForFirstReading() async {
+        let endMs = SystemClock.monotonicMs + Self.firstReadingWaitMs
+        while state.withLock({ $0.levels == nil }), SystemClock.monotonicMs < endMs, !Task.isCancelled {
+            try? await Task.sleep(for: .milliseconds(Self.firstReadingPollMs))
+        }
     }
 
     /// The deliveries' statistics; nil before they have been read.
