@@ -119,8 +119,8 @@ import Wire
             let report = Attendance(gateway: "other", clients: [.init(name: "w", address: "10.0.0.1")])
             try await gateway.client.put(Attendance.Subject.queue("waited").key(reporter: 1), report.encoded)
             #expect(try await gateway.get("/queues/waited/workers").texts("gateway") == ["other"])
-            while try await gateway.get("/queues/alone")["unattended"] == nil {
-                try await Task.sleep(for: .milliseconds(250))
+            try await eventually("the queue is unattended", within: .seconds(60)) {
+                try await gateway.get("/queues/alone")["unattended"] != nil
             }
             #expect(try await gateway.client.queues().filter(\.isUnattended).map(\.name) == ["alone"])
             #expect(try await gateway.call("GET /cluster").text.contains("'alone' has 2 ready messages and no worker"))
