@@ -24,8 +24,10 @@ public struct ByteWriter: Sendable {
         withUnsafeBytes(of: value.littleEndian) { raw($0) }
     }
 
-    /// Appends zeros, which `overwrite` or `fill` replaces later.
-    mutating func zeros(_ count: Int) { bytes.append(contentsOf: repeatElement(0, count: count)) }
+    /// Appends at most 64 zeros, which `overwrite` or `fill` replaces later. Appending a sequence would store them one by one.
+    mutating func zeros(_ count: Int) {
+        withUnsafeBytes(of: SIMD64<UInt8>.zero) { raw(UnsafeRawBufferPointer(rebasing: $0[..<count])) }
+    }
 
     /// Lets `body` change the bytes from `offset` on.
     mutating func fill(from offset: Int, _ body: (UnsafeMutableRawBufferPointer) -> Void) {
