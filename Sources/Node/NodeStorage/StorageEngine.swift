@@ -303,7 +303,7 @@ package final class StorageEngine: NodeStore {
 
     /// See `NodeStore`.
     package func exceedsStoredBallots(_ ballot: Ballot, of key: Key) -> Bool {
-        ballot > keyLane.active.highestBallot(of: key) ?? highestFrozenBallot
+        ballot > keyLane.highestActiveBallot(of: key) ?? highestFrozenBallot
     }
 
     /// See `NodeStore`.

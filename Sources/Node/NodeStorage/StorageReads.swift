@@ -4,8 +4,7 @@ package import Wire
 extension StorageEngine {
     /// See `NodeStore`.
     package func register(_ key: Key) throws(StoreError) -> RegisterState {
-        if let state = keyLane.active.state(key) { return state }
-        if let state = frozenState(key) { return state }
+        if let state = memtableState(key) { return state }
         if let state = cache.state(key) { return state }
         guard let state = try flushedState(key) else { return .empty }
         cache.insert(key, state)
@@ -20,9 +19,8 @@ extension StorageEngine {
 
     /// Speeds up the reads and writes of the keys with these tokens that follow at once.
     package func prefetch(_ tokens: [UInt64]) {
-        keyLane.active.prefetch(tokens)
+        keyLane.prefetch(tokens)
         cache.prefetch(tokens)
-        for index in keyLane.frozen.indices { keyLane.frozen[index].prefetch(tokens) }
     }
 
     /// Keys of users with a value here, expired ones until they are dropped; nil until the replayed and the unconverted
@@ -37,21 +35,12 @@ extension StorageEngine {
         return UInt64(max(0, count))
     }
 
-    private func frozenState(_ key: Key) -> RegisterState? {
-        for index in keyLane.frozen.indices.reversed() {
-            if let state = keyLane.frozen[index].state(key) { return state }
-        }
-        return nil
-    }
-
     /// A key's state in the newest memtable that has it.
-    func memtableState(_ key: Key) -> RegisterState? { keyLane.active.state(key) ?? frozenState(key) }
+    func memtableState(_ key: Key) -> RegisterState? { keyLane.state(key) }
 
     /// Whether a key's state is known without the disk.
     func isInMemory(_ key: Key) -> Bool {
-        keyLane.active.contains(key) || cache.contains(key)
-            || keyLane.frozen.indices.contains { keyLane.frozen[$0].contains(key) } || flushedMemtables.contains(key)
-            || !flushedKeys.mayContain(key)
+        keyLane.contains(key) || cache.contains(key) || flushedMemtables.contains(key) || !flushedKeys.mayContain(key)
     }
 
     /// The result of a read of the disk: that of the present load, or else a read that blocks this thread.
