@@ -20,8 +20,10 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
     private(set) var core: Node
     var clock: NodeClock
     private(set) var swim: Swim
+    // These hold the driver until `stop`. A weak reference would make every retain and release of it take the runtime's slow path.
     private var wake: Scheduled<Void>?
     private var ticker: Ticker?
+    private var bootstrapReports: RepeatedTask?
     private var nextMaintenanceMs: UInt64 = 0
     /// From then on a node that everyone has refused gives up.
     private let refusedAfterMs: UInt64
@@ -105,11 +107,12 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
         core.handle(.member(MemberInfo(identity: transport.identity, state: .alive)), at: now)
         tick()
         gossip(.tick)
-        ticker = Ticker(eventLoop: eventLoop) { [weak self] in self?.tickAll() }
+        ticker = Ticker(eventLoop: eventLoop) { [self] in tickAll() }
         planTick()
-        eventLoop.scheduleRepeatedTask(initialDelay: BootstrapWait.silence, delay: BootstrapWait.pause) {
-            [weak self] task in
-            guard let self, !isStopped, core.ring == nil else { return task.cancel() }
+        bootstrapReports = eventLoop.scheduleRepeatedTask(
+            initialDelay: BootstrapWait.silence, delay: BootstrapWait.pause
+        ) { [self] task in
+            guard !isStopped, core.ring == nil else { return task.cancel() }
             let wait = BootstrapWait(transport.identity, expected: core.limits.bootstrapExpect, swim) {
                 self.controlLinks[$0]?.lastFailure?.reason
             }
@@ -204,7 +207,8 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
         eventLoop.assertInEventLoop()
         isStopped = true
         ticker.take()?.stop()
-        wake?.cancel()
+        wake.take()?.cancel()
+        bootstrapReports.take()?.cancel()
         for link in bulkLinks.values { link.stop() }
         for link in controlLinks.values { link.stop() }
     }
@@ -361,7 +365,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
         wake?.cancel()
         let nowMs = SystemClock.monotonicMs
         let delay = TimeAmount.milliseconds(Int64(atMs > nowMs ? atMs - nowMs : 0))
-        wake = eventLoop.assumeIsolated().scheduleTask(in: delay) { [weak self] in self?.tickMembership() }
+        wake = eventLoop.assumeIsolated().scheduleTask(in: delay) { [self] in tickMembership() }
     }
 
     private func tickMembership() {
