@@ -51,12 +51,19 @@ build-in = env PKG_CONFIG_PATH=$(STATIC) deploy/with-progress $(1)/release.yaml 
 BUILD := $(call build-in,.build)
 # The program that is shipped is compiled with a stored profile, in a folder of its own. No test looks into its modules. A profile names
 # a local function after its object file, so both builds leave the folder out of that name. The compiler would keep the object of
-# an unchanged file when only the profile's flags differ.
+# an unchanged file when only the profile's flags differ. The builds that tests use keep the run-time checks of exclusive access.
 PROFILE := deploy/profile/stormo.profdata.xz
 GUIDED := .build/guided
 SHIPPED := $(GUIDED)/release/stormo
 BUILD_GUIDED := unset STORMO_TESTABLE; deploy/with-pages $(SHIPPED) $(call build-in,$(GUIDED)) --scratch-path $(GUIDED) --product stormo \
-  -Xswiftc -Xllvm -Xswiftc -static-func-full-module-prefix=false -Xswiftc -Xfrontend -Xswiftc -disable-incremental-llvm-codegen
+  -Xswiftc -Xllvm -Xswiftc -static-func-full-module-prefix=false -Xswiftc -Xfrontend -Xswiftc -disable-incremental-llvm-codegen \
+  -Xswiftc -enforce-exclusivity=unchecked
+# Each file of bitcode names the libraries that it needs, and lld would map them anew for each until it runs out of mappings.
+# These are the ones that neither Package.swift nor pkg-config names.
+LIBRARIES := swiftCore swift_Concurrency swift_StringProcessing swift_RegexParser swiftRegexBuilder swiftGlibc swiftDispatch \
+  swift_Builtin_float swiftSwiftOnoneSupport Foundation FoundationInternationalization dispatch BlocksRuntime z
+THIN_LTO := --experimental-lto-mode thin \
+  $(addprefix -Xlinker ,--no-dependent-libraries $(LIBRARIES:%=-l%) --thinlto-cache-dir=$(CURDIR)/$(GUIDED)/lto-cache)
 TOOLCHAIN = $(shell swift -print-target-info | sed -n 's|.*"runtimeResourcePath": "\(.*\)/lib/swift".*|\1|p')
 # Each batch of files parses its whole module again, so the batches are large.
 BUILD_DEBUG := deploy/with-progress .build/debug.yaml $(SWIFT_BUILD) -debug-info-format none \
@@ -203,12 +210,14 @@ profile: packages static-libraries
 	$(TOOLCHAIN)/bin/llvm-profdata merge --sparse $(GUIDED)/counts/*.profraw --output $(GUIDED)/counts/all.profdata
 	xz -9 --stdout $(GUIDED)/counts/all.profdata > $(PROFILE)
 
-# With a section for each function, lld places those that call each other side by side.
+# With a section for each function, lld places those that call each other side by side. Only Swift's own lld reads its bitcode.
 shipped: packages static-libraries
 	@.ci/packages xz-utils || true
 	@if counts=$$(deploy/profile/unpack $(TOOLCHAIN) $(PROFILE) $(GUIDED)); then \
 	  flags="-Xswiftc -Xfrontend -Xswiftc -ir-profile-use=$$counts -Xswiftc -Xfrontend -Xswiftc -function-sections"; \
 	else echo "warning: the profile needs xz and Swift's own llvm-profdata; without it the program is slower" >&2; flags=; fi; \
+	if [ -x $(TOOLCHAIN)/bin/ld.lld ]; then flags+=" $(THIN_LTO)"; echo "The last step optimises the whole program, which takes minutes"; \
+	else echo "warning: link-time optimisation needs Swift's own ld.lld; without it the program is slower" >&2; fi; \
 	$(BUILD_GUIDED) $$flags
 
 deb: shipped

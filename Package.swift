@@ -27,12 +27,13 @@ let unoptimised = settings + [.unsafeFlags(["-Onone"], .when(configuration: .rel
 
 /// What users run needs no Swift on its host. Only the linker is told, so that tests, which cannot be linked like this, share
 /// everything compiled. Foundation's archives name no others that they need. Unlike gold, lld does not warn of their `mktemp`.
+/// The program exports only what it replaces in the C and C++ libraries, so that the linker can drop unused code.
 let selfContained: [LinkerSetting] = [
     .unsafeFlags(
         [
             "-use-ld=lld", "-static-stdlib", "-l_FoundationICU", "-l_FoundationCShims", "-l_FoundationCollections",
             "-lCoreFoundation",
-            "-lFoundationEssentials", "-l_FoundationICU", "-lswiftSynchronization",
+            "-lFoundationEssentials", "-l_FoundationICU", "-lswiftSynchronization", "-Xlinker", "--no-export-dynamic",
         ], .when(platforms: [.linux], configuration: .release))
 ]
 
