@@ -77,6 +77,8 @@ struct BackupManifest: Codable, Sendable, Hashable {
 
     /// The cluster's name.
     var cluster: String
+    /// Nil in a salvaged backup, and in one of an earlier release. The decoder finds `cluster_id` only under this spelling.
+    var clusterId: String?
     /// The program that has made it.
     var version: String
     /// When it was begun and finished, in milliseconds since 1970.

@@ -6,15 +6,17 @@ import Wire
 struct SavedDelays: Sendable {
     /// The keys as they were saved; empty if neither cluster has a lead.
     private var keys: Set<Key> = []
-    private let savedLeadMs: Int64
+    /// Turns their times into times of day.
+    private let leadMs: Int64
     /// What is subtracted from their times.
     private var shiftMs: Int64
 
     init(in entry: BackupFolder.Entry, for client: StormoClient) throws {
-        let leadMs = client.leads.leadMs
-        savedLeadMs = entry.manifest.leads.leadMs
-        shiftMs = savedLeadMs - leadMs
-        guard savedLeadMs != 0 || leadMs != 0 else { return }
+        let times = SavedTimes(in: entry.manifest, for: client)
+        let (savedLeadMs, presentLeadMs) = (times.saved.leadMs, times.present.leadMs)
+        leadMs = times.delayLeadMs
+        shiftMs = leadMs - presentLeadMs
+        guard savedLeadMs != 0 || presentLeadMs != 0 else { return }
         for part in entry.manifest.keys {
             for item in try entry.keys(part) where item.key.starts(with: TimerKey.recordPrefix) {
                 if try WaitingRecord(item.value).isDelay(underLeadMs: savedLeadMs) { keys.insert(Key(item.key)) }
@@ -31,7 +33,7 @@ struct SavedDelays: Sendable {
 
     /// The time of day at which the record with this saved key is due.
     func dueMs(ofRecord key: Key) -> UInt64 {
-        (TimerKey.dueMs(of: key) ?? 0).less(keys.contains(key) ? savedLeadMs : 0)
+        (TimerKey.dueMs(of: key) ?? 0).less(keys.contains(key) ? leadMs : 0)
     }
 
     /// What is stored for a saved key. A record that moves gains a pointer, because its generated id names the old time.

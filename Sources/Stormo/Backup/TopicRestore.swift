@@ -44,31 +44,22 @@ struct TopicRestore: Sendable {
         return true
     }
 
-    /// This cluster's time at the time of day that the saved one showed at `savedMs`. Zero stays.
-    private func rebased(_ savedMs: UInt64) -> UInt64 {
-        let (saved, present) = (entry.manifest.leads, client.leads)
-        // A lead that this cluster has taken since does not concern what came before it.
-        let sharedEndMs =
-            present.periods.starts(with: saved.periods)
-            ? present.periods.dropFirst(saved.periods.count).first?.fromMs : nil
-        guard savedMs > sharedEndMs ?? 0 else { return savedMs }
-        return present.clusterMs(ofTimeOfDayMs: saved.timeOfDayMs(ofClusterMs: savedMs))
-    }
-
     private func append(_ partition: BackupManifest.Partition, to id: PartitionID, keepsTimes: Bool) async throws {
         let end = try await BackupRetry.run { try await client.find(name, partition: id.index, .latest).highWatermark }
         var writer = client.batchWriter(of: id, topic: name, from: end)
         writer.keepsTimes = keepsTimes
+        let times = SavedTimes(in: entry.manifest, for: client)
         if end < partition.firstOffset {
             let first = try partition.parts.first.flatMap { try entry.batches($0.part).first }
             let gapMs =
-                first.map { rebased($0.appendedMs) } ?? client.leads.clusterMs(ofTimeOfDayMs: entry.manifest.startedMs)
+                first.map { times.rebased($0.appendedMs) }
+                ?? times.present.clusterMs(ofTimeOfDayMs: entry.manifest.startedMs)
             try await BackupRetry.run { try await writer.skip(to: partition.firstOffset, appendedMs: gapMs) }
         }
         // The writer numbers its batches, so a repeated one is stored once.
         for part in partition.parts where part.end > end {
             for var batch in try entry.batches(part.part) where batch.endOffset > writer.end {
-                batch.appendedMs = rebased(batch.appendedMs)
+                batch.appendedMs = times.rebased(batch.appendedMs)
                 try Task.checkCancellation()
                 try await BackupRetry.run { try await writer.append(batch) }
                 progress.add(records: UInt64(batch.count), bytes: batch.encodedCount)

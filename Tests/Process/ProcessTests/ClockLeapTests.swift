@@ -114,6 +114,29 @@ extension ProcessTests {
             withExtendedLifetime(store) {}
         }
 
+        @Test func `a backup from a time of wrong clocks keeps its times in its own cluster`() async throws {
+            let store = try TestDirectory()
+            try await withCluster(faking: 3) { cluster, client, clock in
+                func setClocks(behindByHours hours: Int32) async throws {
+                    try clock.set(aheadBySeconds: -hours * 3_600)
+                    try await eventually("the date follows the clocks", cluster.running) {
+                        isNear(client.timeOfDayMs + UInt64(hours) * Self.hourMs, SystemClock.wallMs)
+                    }
+                }
+                try await setClocks(behindByHours: 2)
+                try await cluster.expect("topic publish t later --delay 1h")
+                try await cluster.expect("backup save \(store.path)/backups")
+                try await setClocks(behindByHours: 0)
+                try await cluster.expect("backup restore \(store.path)/backups --topic t --as copy")
+                let appendedMs = try await client.find("t", partition: 0, .time(1)).appendedMs
+                #expect(appendedMs > 0)
+                #expect(try await client.find("copy", partition: 0, .time(1)).appendedMs == appendedMs)
+                let dueMs = try #require(try await client.scheduledRecords("t").records.first?.dueMs)
+                #expect(try await client.scheduledRecords("copy").records.map(\.dueMs) == [dueMs])
+            }
+            withExtendedLifetime(store) {}
+        }
+
         @Test func `a node that starts alone and ahead moves no time, but a cluster that was off does`() async throws {
             try await withCluster(faking: 1) { cluster, client, clock in
                 try await client.put("session", "1", ttlMs: 168 * Self.hourMs)

@@ -24,6 +24,7 @@ struct BackupSave: Sendable {
                 ).run()
             }
             outcome.manifest.leads = client.leads
+            outcome.manifest.clusterId = client.cluster?.ring?.clusterID.description
             if verifies { try await BackupFolder.Entry(name: name, path: path, manifest: outcome.manifest).verify() }
             try folder.finish(name, outcome.manifest)
         } catch {
