@@ -51,7 +51,7 @@ build-in = env PKG_CONFIG_PATH=$(STATIC) deploy/with-progress $(1)/release.yaml 
 BUILD := $(call build-in,.build)
 # The program that is shipped is compiled with a stored profile, in a folder of its own. No test looks into its modules. A profile names
 # a local function after its object file, so both builds leave the folder out of that name. The compiler would keep the object of
-# an unchanged file when only the profile's flags differ. The builds that tests use keep the run-time checks of exclusive access.
+# an unchanged file when only the profile's flags differ. Only this program lacks all run-time checks of exclusive access.
 PROFILE := deploy/profile/stormo.profdata.xz
 GUIDED := .build/guided
 SHIPPED := $(GUIDED)/release/stormo
