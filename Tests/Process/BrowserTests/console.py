@@ -120,8 +120,10 @@ class Console:
         expect(page, lambda: self.browser.on(f"[data-page={page}]", "dataset.connection"), "live")
 
     def click(self, selector):
-        expect(selector, lambda: self.browser.on(f"{selector}:not(:disabled)", "checkVisibility()"), True)
-        self.browser.on(selector, "click()")
+        """The check and the click are one step, because a table may replace its rows in between."""
+        node = f"document.querySelector({json.dumps(f'{selector}:not(:disabled)')})"
+        script = f"((node) => node?.checkVisibility() === true && (node.click(), true))({node})"
+        expect(selector, lambda: self.browser.evaluate(script), True)
 
     def submit(self, form, **fields):
         for name, value in fields.items():
