@@ -34,12 +34,14 @@ public struct ProtocolFeatures: OptionSet, Hashable, Sendable {
     public static let fourthRelease = ProtocolFeatures(rawValue: 1 << 16)
     /// The messages and stored formats that release 0.5.0 adds are known.
     public static let fifthRelease = ProtocolFeatures(rawValue: 1 << 17)
+    /// The messages and stored formats that release 0.6.0 adds are known.
+    public static let sixthRelease = ProtocolFeatures(rawValue: 1 << 18)
     // end of generated
 
     /// What this program knows.
     public static let known: ProtocolFeatures = [
         .traceContext, .observation, .rollback, .hosts, .forwarding, .batchRepair,
         .boundedWrites, .diskProbes, .featureReports, .storageCompaction, .transactions, .backupPins, .fourthRelease,
-        .fifthRelease,
+        .fifthRelease, .sixthRelease,
     ]
 }
