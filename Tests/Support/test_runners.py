@@ -58,9 +58,47 @@ class Selection(Folder):
         self.call("git", "add", ".")
         self.call("git", "-c", "user.name=Test", "-c", "user.email=test@example.org", "commit", "-m", "Change")
 
+    def select(self, names, *flags):
+        """Returns the suites that run for a reason, and those that were drawn."""
+        result = self.call("Tests/select-suites", *flags)
+        running = [name for name in names if re.search(result.stdout.strip(), f"ProcessTests.ProcessTests/{name}/test()")]
+        drawn = [name for name in running if f" {name}: drawn" in result.stderr]
+        return [name for name in running if name not in drawn], drawn
+
     def chosen(self, *flags):
-        pattern = self.call("Tests/select-suites", *flags).stdout.strip()
-        return [name for name in SUITES if re.search(pattern, f"ProcessTests.ProcessTests/{name}/test()")]
+        return self.select(SUITES, *flags)[0]
+
+    def test_each_commit_draws_a_fifth_of_the_unselected_suites_until_all_have_run(self):
+        further = [f"Further{number}Tests" for number in range(9)]
+        self.write("Tests/suites", TABLE + "".join(f"{name} changed\n" for name in further))
+        self.write("Tests/Process/ProcessTests/Further.swift", "".join(f"struct {name} {{}}\n" for name in further))
+        optional, seen = {"FullDiskTests", *further}, set()
+        for number in range(200):
+            self.write("docs/page.md", str(number))
+            self.commit()
+            _, drawn = self.select(SUITES + further, "--base", "HEAD")
+            self.assertEqual(len(drawn), 2)
+            if (seen := seen | set(drawn)) >= optional:
+                break
+        self.assertEqual(seen, optional)
+        self.assertEqual(self.select(SUITES + further, "--base", "HEAD")[1], drawn)
+
+    def test_the_manifest_the_compiler_and_the_kit_select_all_but_slow_suites(self):
+        for path in ("Package.swift", ".swift-version", "Tests/Process/ProcessTests/Kit/TestCluster.swift"):
+            self.commit()
+            self.write(path)
+            self.assertEqual(self.chosen("--base", "HEAD"), SUITES[:2])
+
+    def test_the_recorded_base_must_be_a_full_hash(self):
+        for base in ("HEAD", "", self.call("git", "rev-parse", "--short", "HEAD").stdout):
+            self.write(".ci/last-passed", base)
+            self.assertIn("must hold the full hash", self.call("Tests/select-suites", status=1).stderr)
+
+    def test_a_recorded_commit_that_is_no_ancestor_excuses_nothing(self):
+        self.commit()
+        self.write(".ci/last-passed", self.call("git", "rev-parse", "HEAD").stdout)
+        self.call("git", "reset", "--soft", "HEAD~1")
+        self.assertEqual(self.chosen(), SUITES[:2])
 
     def test_an_unrelated_change_runs_the_fixed_list(self):
         self.write("docs/deploy/Disk.md")
