@@ -40,8 +40,7 @@ package struct PartitionHealth {
 
     /// How many replicas in sync a partition needs to take records.
     func needed(_ partition: PartitionInfo, _ topic: TopicInfo) -> Int {
-        let wanted = Int(topic.configuration.minInSync)
-        return wanted > 0 ? min(wanted, partition.replicas.count) : partition.replicas.count / 2 + 1
+        topic.configuration.inSyncMinimum(ofReplicas: partition.replicas.count)
     }
 
     /// At most one line for each kind of trouble, the worst first.

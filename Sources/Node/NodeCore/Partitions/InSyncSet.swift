@@ -9,7 +9,7 @@ extension PartitionReplicas {
         guard !primary.isChanging, now >= primary.nextChangeMs, let end = partition.log?.end else { return }
         var configuration = primary.configuration
         // Nothing is acknowledged on a damaged copy alone.
-        let fewest = max(configuration.minInSync, partition.isDamaged ? 2 : 1)
+        let fewest = max(primary.inSyncMinimum, partition.isDamaged ? 2 : 1)
         for member in primary.configuration.inSync where member.node != context.identity.id {
             guard let follower = primary.followers.first(where: { $0.node == member.node }) else { continue }
             let isSilent = isSilent(follower, for: inSyncTimeoutMs(of: follower, primary, context), context)
@@ -37,6 +37,7 @@ extension PartitionReplicas {
             configuration.inSync.append(member)
         }
         move(&configuration, primary, context)
+        configuration.minInSync = configuration.inSyncMinimum(under: primary.topicSettings)
         // A set whose change was never answered may be in force: a later change settles it.
         guard configuration != primary.configuration || !primary.proposed.isEmpty else {
             return restOnPreferred(partition, primary, &context)
@@ -155,6 +156,9 @@ extension PartitionReplicas {
         for member in new.inSync where !old.inSync.contains(member) {
             report(.info, "\(context.name(of: member.node)) joined the in-sync set of", id, "", context)
         }
+        if new.minInSync != old.minInSync {
+            report(.info, "min_in_sync changed from \(old.minInSync) to \(new.minInSync) for", id, "", context)
+        }
     }
 
     // MARK: Moving replicas
@@ -171,11 +175,12 @@ extension PartitionReplicas {
         }
         let isComplete = target.allSatisfy { node in configuration.inSync.contains { $0.node == node } }
         guard isComplete || Mutation.movesBeforeInSync.isOn, configuration.inSync == primary.configuration.inSync,
-            target.contains(context.identity.id)
+            target.contains(context.identity.id),
+            // The same change must set the minimum for the new number of replicas.
+            primary.topicSettings != nil
         else { return }
         configuration.replicas = target
         configuration.inSync.removeAll { !target.contains($0.node) }
-        configuration.minInSync = min(configuration.minInSync, target.count)
         configuration.target = []
     }
 

@@ -188,6 +188,8 @@ final class Primary {
     var nextChangeMs: UInt64 = 0
     /// When it looks at the topic again: whether it still exists, and how its records are kept.
     var nextReviewMs: UInt64 = 0
+    /// The topic's settings at the last review; nil before the first one of this epoch.
+    var topicSettings: TopicConfiguration?
     /// What the last review of the topic wants deleted, until that is done.
     var retention: Retention?
     /// The log's first batch, as retention last found it.
@@ -222,6 +224,11 @@ final class Primary {
     }
 
     var epoch: LogEpoch { configuration.epoch }
+
+    /// How many in-sync replicas a publish needs. A new number applies before the register has it.
+    var inSyncMinimum: Int { configuration.inSyncMinimum(under: topicSettings) }
+
+    var isStoredMinimumCurrent: Bool { configuration.minInSync == inSyncMinimum }
 
     /// Whether what was inherited is committed.
     var isReady: Bool { highWatermark >= electionEnd }

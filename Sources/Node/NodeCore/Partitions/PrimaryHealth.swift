@@ -30,14 +30,14 @@ extension PartitionReplicas {
         for member in primary.configuration.inSync {
             if let code = primary.fault(of: member.node, context) { last = (member.node, code) } else { healthy += 1 }
         }
-        guard healthy < primary.configuration.minInSync else { return nil }
+        guard healthy < primary.inSyncMinimum else { return nil }
         let cause = last.map { node, code in
             let state = code == .readOnly ? "is read-only" : code == .notReady ? "does not answer" : "cannot be reached"
             return "\(context.name(of: node)) \(state)"
         }
         return ErrorMessage(
             code: last?.code ?? .noQuorum,
-            detail: "\(primary.configuration.minInSync) in-sync replicas are needed for partition "
+            detail: "\(primary.inSyncMinimum) in-sync replicas are needed for partition "
                 + "\(label(partition.id)), and \(cause ?? "it has \(healthy)")")
     }
 

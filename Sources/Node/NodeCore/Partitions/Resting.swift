@@ -115,6 +115,6 @@ extension Primary {
                     && !configuration.inSync.contains { $0.node == follower.node }
         }
         return areFollowersIdle && produces.isEmpty && !isChanging && proposed.isEmpty && !isHandingOver
-            && configuration.target.isEmpty && check.isIdle
+            && configuration.target.isEmpty && check.isIdle && isStoredMinimumCurrent
     }
 }

@@ -85,6 +85,8 @@ extension PartitionReplicas {
             guard let primary = partition.primary else { continue }
             primary.retention = nil
             if let register {
+                primary.topicSettings = register.configuration
+                if !primary.isStoredMinimumCurrent { wake(.one(partition.id)) }
                 retain(partition, register, &context)
                 readOwningQueue(of: partition, in: register, &context)
             } else {

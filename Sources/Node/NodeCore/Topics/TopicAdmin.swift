@@ -286,6 +286,12 @@ struct TopicAdmin {
         }
         procedures[id] = nil
         for entry in procedure.partitions { context.post(.callForPrimary(entry.id, entry.configuration)) }
+        if case .alter = procedure.aim, !RecoveryMutation.alterationUnannounced.isOn {
+            // Each primary then reads the topic's settings at once, instead of at its next review.
+            for entry in procedure.partitions {
+                context.announceConfiguration(of: entry.id, to: [entry.configuration.primary])
+            }
+        }
         let byTopic = Dictionary(grouping: procedure.partitions) { $0.id.topic }
         let topics = procedure.topics.map { describe($0, byTopic[$0.id] ?? []) }
         context.post(.describe(topics, procedure.channel, procedure.request))
@@ -329,14 +335,11 @@ struct TopicAdmin {
             let replicas = PartitionPlacement.initialReplicas(
                 turn: topic.id.rawValue &+ UInt64(index), factor: Int(topic.configuration.replicationFactor),
                 over: places)
-            let wanted = replicas.count
-            let minInSync =
-                topic.configuration.minInSync > 0 ? min(Int(topic.configuration.minInSync), wanted) : wanted / 2 + 1
             let configuration = PartitionConfiguration(
                 topic: topic.name, epoch: 0, primary: replicas.first { !context.isDead($0) } ?? replicas[0],
                 replicas: replicas,
                 inSync: replicas.map { LogMember.first($0, of: partition) },
-                minInSync: minInSync)
+                minInSync: topic.configuration.inSyncMinimum(ofReplicas: replicas.count))
             context.start(
                 .write(.put(value: configuration.encoded, ttlMs: nil, condition: .absent), .serial),
                 key: PartitionConfiguration.key(partition), for: .topic(id, step: Int(index)))

@@ -74,7 +74,9 @@ struct RingCommand: AsyncParsableCommand {
     struct SetReplicas: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "set-replicas", abstract: "Change the replication factor of keys.",
-            discussion: "With fewer nodes than that, every node holds all keys; more replicas are made when nodes join."
+            discussion:
+                "With fewer nodes than that, every node holds all keys; more replicas are made when nodes join. "
+                + "Existing topics keep their own factor, which 'stormo topic alter' changes."
         )
 
         @Argument(help: "Replicas of every key, at least 1.") var copies: Int

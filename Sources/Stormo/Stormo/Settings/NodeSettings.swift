@@ -45,7 +45,8 @@ enum NodeSettings {
     static let virtualNodes = Setting.integer(
         .node, "virtual-nodes", default: 64, in: 1...1_024, unit: "tokens",
         aliases: [EnvironmentAlias("VIRTUAL_NODES")],
-        "Tokens of the node on the ring. More tokens spread keys more evenly.")
+        "Tokens that this node gives each member when it bootstraps the ring or adds to it, so use one value on all "
+            + "nodes. Members keep their tokens. More tokens spread keys more evenly.")
     static let connectionsMax = Setting.integer(
         .node, "connections-max", default: nil, in: 2...1_000_000, unit: "connections",
         "Open connections from others, nodes included. Further ones are refused; some places are reserved for nodes. "

@@ -35,7 +35,7 @@ package struct PartitionConfiguration: Hashable, Sendable {
     package var target: [NodeID]
     /// Those that hold everything acknowledged.
     package var inSync: [LogMember]
-    /// Below this many members of the in-sync set nothing is acknowledged.
+    /// Below this many members of the in-sync set nothing is acknowledged. The primary keeps it at ``inSyncMinimum(under:)``.
     package var minInSync: Int
     /// An operator has accepted the loss of committed records of all epochs below this one; 0 without an unclean election.
     /// It is stored only when it is not 0, after the other fields, where versions without it do not look.

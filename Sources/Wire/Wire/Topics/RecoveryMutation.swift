@@ -1,4 +1,4 @@
-/// A rule of restores and unclean elections that builds with `MUTANTS` can break on purpose, to show that the simulator notices it.
+/// A rule of restores, resizes and unclean elections that builds with `MUTANTS` can break on purpose, to show that the simulator notices it.
 package enum RecoveryMutation: String, CaseIterable, Sendable {
     // Every read gives the same answer before a backup and after its restore.
     case restoreRenewsTimes, retentionIgnoresRestore
@@ -7,6 +7,8 @@ package enum RecoveryMutation: String, CaseIterable, Sendable {
     case oldReceiptSettlesNewMessage, copyExpiresUnsettled
     // A repeated publish is stored once or called unknown.
     case retryTrustsTrimmedLog
+    // A partition that was changed into a shape behaves like one that was created in it.
+    case minimumNeverRises, minimumNeverFalls, minimumRisesBeforeCopy, alterationUnannounced
 
     #if MUTANTS
         /// The rule that is broken in this task and those that it starts; nil for none.

@@ -19,6 +19,7 @@ struct RunCommand: AsyncParsableCommand {
     @Flag(help: "The clocks of one, most or all hosts leap, under running nodes and at a start.") var clocks = false
     @Flag(help: "Clients retry puts and publishes by their write ids.") var retries = false
     @Flag(help: "A queue and its topic go through restores, unclean elections and late retries.") var recoveries = false
+    @Flag(help: "The ring grows and shrinks, and a topic is altered.") var shapes = false
     @OptionGroup var reduction: ReductionOptions
     @Option(help: "Scenarios at a time.") var jobs = Processors.count
 
@@ -47,6 +48,7 @@ struct RunCommand: AsyncParsableCommand {
         if clocks { return .clocks }
         if retries { return .retries }
         if recoveries { return .recoveries }
+        if shapes { return .shapes }
         if timers { return .timers }
         return logs ? .logs : groups ? .groups : queues ? .queues : transactions ? .transactions : .registers
     }

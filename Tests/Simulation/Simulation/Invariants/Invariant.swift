@@ -15,7 +15,7 @@ enum Invariants {
     static func all(_ workload: Workload) -> [any Invariant] {
         switch workload {
         case .registers, .queues: ofRegisters()
-        case .timers, .clocks, .retries, .recoveries: []
+        case .timers, .clocks, .retries, .recoveries, .shapes: []
         case .logs, .transactions, .backups: ofRegisters() + ofLogs()
         case .groups: ofRegisters() + [GroupRegistersFollow()]
         }

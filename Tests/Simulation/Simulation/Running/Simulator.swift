@@ -89,6 +89,7 @@ package final class Simulator: ClusterObserver {
     package static func run(_ scenario: Scenario, isTracing: Bool = false, checksInvariants: Bool = true) -> RunResult {
         if scenario.workload == .clocks { return ClockRun(seed: scenario.seed).run() }
         if scenario.workload == .retries { return RetryRun(seed: scenario.seed, isTracing: isTracing).run() }
+        if scenario.workload == .shapes { return ShapeRun(seed: scenario.seed, isTracing: isTracing).run() }
         if scenario.workload == .recoveries { return RecoveryRun(seed: scenario.seed, isTracing: isTracing).run() }
         if scenario.workload == .timers { return TimerRun(seed: scenario.seed, isTracing: isTracing).run() }
         return Simulator(scenario, isTracing: isTracing, checksInvariants: checksInvariants).run()

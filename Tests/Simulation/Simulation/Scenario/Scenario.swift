@@ -61,7 +61,7 @@ package struct Scenario: Sendable {
         self.seed = seed
         self.workload = workload
         switch workload {
-        case .registers, .groups, .queues, .timers, .clocks, .retries, .recoveries: drawCluster()
+        case .registers, .groups, .queues, .timers, .clocks, .retries, .recoveries, .shapes: drawCluster()
         case .logs, .transactions, .backups: drawLogCluster()
         }
         limits.transactions.searchesUnasked = false
@@ -78,7 +78,7 @@ package struct Scenario: Sendable {
         skewMs = drawnSkews()
         switch workload {
         case .registers: drawClients()
-        case .timers, .clocks, .retries, .recoveries: break
+        case .timers, .clocks, .retries, .recoveries, .shapes: break
         case .logs, .backups:
             drawLogClients()
             drawLostTail()

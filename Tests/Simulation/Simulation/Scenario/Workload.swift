@@ -1,4 +1,5 @@
 import NodeCore
+import Wire
 
 /// What the clients of a scenario use.
 package enum Workload: CaseIterable, Sendable {
@@ -22,6 +23,8 @@ package enum Workload: CaseIterable, Sendable {
     case retries
     /// Restores, unclean elections and late retries. `RecoveryRun` takes only the seed from the scenario.
     case recoveries
+    /// Resized rings and altered topics. `ShapeRun` takes only the seed from the scenario.
+    case shapes
 
     var hasLogs: Bool { self == .logs || self == .transactions || self == .backups }
 
@@ -31,6 +34,9 @@ package enum Workload: CaseIterable, Sendable {
         case .queue: self = .queues
         case .transaction: self = .transactions
         case .retry: self = .retries
+        case .recovery(.minimumNeverRises), .recovery(.minimumNeverFalls), .recovery(.minimumRisesBeforeCopy),
+            .recovery(.alterationUnannounced):
+            self = .shapes
         case .recovery: self = .recoveries
         case .timer: self = .timers
         case .node(let mutation) where Mutation.ofClocks.contains(mutation): self = .clocks
