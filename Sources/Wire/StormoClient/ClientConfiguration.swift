@@ -1,4 +1,4 @@
-import ClusterAccess
+package import ClusterAccess
 public import Wire
 public import WireTransport
 
@@ -11,7 +11,7 @@ public struct ClientConfiguration: Sendable {
     /// What this process proves itself with to the cluster, and what it accepts of nodes.
     public var credentials: Credentials { didSet { credentialFiles = nil } }
     /// The files that ``credentials`` were read from, and from which a running client renews them.
-    var credentialFiles: CredentialFiles?
+    package var credentialFiles: CredentialFiles?
     /// What this process is.
     public var role: Role
     /// Its name, shown to operators.

@@ -30,7 +30,7 @@ package enum ClientScope: SettingScope {
 /// The flags with which a command finds the cluster: `--seeds`, `--data`, `--context` and the credentials.
 package typealias ClientFlags = SettingFlags<ClientScope>
 
-/// A short-lived client for commands that ask the cluster something.
+/// The client of a command. It rereads its credentials for as long as it runs.
 package struct ClientSession: Sendable {
     /// Where the cluster is.
     package let configuration: ClientConfiguration
@@ -51,13 +51,14 @@ package struct ClientSession: Sendable {
         timeoutMs = try settings.value(CommonSettings.timeout)
         let directory = UpDirectory(path: try settings.value(CommonSettings.data))
         let cluster = try settings.value(CommonSettings.cluster)
-        let files = CredentialFiles(settings)
+        let seeds = try settings.optional(CommonSettings.seeds)
+        up = seeds == nil ? try directory.state() : nil
+        let usesSecretOfUp = up != nil && Files.exists(directory.secretPath)
+        let files = CredentialFiles(settings, defaultSecretPath: usesSecretOfUp ? directory.secretPath : nil)
         for path in try files.exposedSecrets() {
             Console.error("note: other users can read a secret; chmod 600 \(path)")
         }
-        var contents = try files.cluster()
-        let seeds = try settings.optional(CommonSettings.seeds)
-        up = seeds == nil ? try directory.state() : nil
+        let contents = try files.cluster()
         guard let addresses = seeds ?? up?.seeds ?? (nodes.isEmpty ? nil : nodes) else {
             let ofHost = CommandContext.hostFile
             throw ConfigurationError.refused(
@@ -72,13 +73,11 @@ package struct ClientSession: Sendable {
                     "the cluster in \(directory.path) is called '\(up.cluster)', not '\(cluster)'; for another one give --seeds"
                 )
             }
-            if !contents.hasSecret, Files.exists(directory.secretPath) {
-                contents.secrets = [try ClusterSecret.read(path: directory.secretPath)]
-            }
         }
         var configuration = ClientConfiguration(
             seeds: addresses.map(\.description), clusterName: up?.cluster ?? cluster,
             credentials: Credentials(contents), role: .tool, name: name)
+        configuration.credentialFiles = files.renewing(contents)
         configuration.findsLostWrites = true
         configuration.connectTimeoutMs = timeoutMs
         self.configuration = configuration
@@ -96,6 +95,12 @@ package struct ClientSession: Sendable {
         guard gethostname(&host, host.count - 1) == 0 else { return user }
         return "\(user)@\(String(decoding: host.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self))"
     }()
+
+    /// Rereads the credentials while no client runs that would. Files that cannot be used leave the present ones in place.
+    package func reloadCredentials() {
+        guard let contents = try? configuration.credentialFiles?.cluster() else { return }
+        configuration.credentials.replace(with: contents)
+    }
 
     /// A signal ended the command: nothing to report.
     package struct Interrupted: Error {

@@ -44,6 +44,9 @@ struct ProbeTargets: Sendable {
         }
     }
 
+    /// Connects to a node for a command that runs for long. Throws `TransportError`.
+    func follow(_ target: Target) async throws -> RenewingProbe { try await RenewingProbe(to: target, in: session) }
+
     /// Connects to a node. Throws `TransportError`.
     func connect(to target: Target) async throws -> ProbeConnection {
         let client = session.configuration

@@ -67,7 +67,7 @@ struct WirePingCommand: AsyncParsableCommand {
     ) async -> PingResult {
         var result = PingResult(name: target.name, address: target.address)
         do {
-            let probe = try await targets.connect(to: target)
+            let probe = try await targets.follow(target)
             result.name = probe.peer.name
             result.handshakeMs = PingResult.ms(probe.openedAfterUs)
             // Nodes of the first release know no ping; what they answer most quickly is as good.

@@ -46,7 +46,7 @@ struct WireTapCommand: AsyncParsableCommand {
         guard let target = try await targets.find(node.map { [$0] } ?? []).first else {
             throw ValidationError("the cluster has no nodes")
         }
-        let probe = try await targets.connect(to: target)
+        let probe = try await targets.follow(target)
         guard probe.features.contains(.observation) else {
             throw MessageError("\(probe.peer.name) runs a version that cannot be tapped: upgrade it")
         }
@@ -63,7 +63,7 @@ struct WireTapCommand: AsyncParsableCommand {
 
     /// Shows frames until there are enough of them, or the task is cancelled.
     private static func show(
-        _ filter: TapFilter, count: Int, of probe: ProbeConnection, on output: TapOutput
+        _ filter: TapFilter, count: Int, of probe: RenewingProbe, on output: TapOutput
     ) async throws {
         var output = output
         try output.open()
@@ -73,7 +73,9 @@ struct WireTapCommand: AsyncParsableCommand {
         var lastNote = SystemClock.monotonicMs
         var silent = true
         while left > 0, !Task.isCancelled {
-            let answer = try await probe.ask(.tapRequest(TapRequest(filter: next, waitMs: 250)), waitMs: 10_000)
+            let answer = try await probe.ask(
+                .tapRequest(TapRequest(filter: next, waitMs: 250)),
+                opening: .tapRequest(TapRequest(filter: filter, waitMs: 250)), waitMs: 10_000)
             next = nil
             guard case .tapped(let tapped) = answer.message else {
                 if case .error(let error) = answer.message { throw MessageError("\(probe.peer.name): \(error.detail)") }

@@ -31,9 +31,9 @@ struct WireTopCommand: AsyncParsableCommand {
         let lines = lines ?? fitting
         let session = try ClientSession(flags, name: "wire")
         let targets = ProbeTargets(session)
-        var probes: [ProbeConnection] = []
+        var probes: [RenewingProbe] = []
         for target in try await targets.find(nodes) {
-            do { probes.append(try await targets.connect(to: target)) } catch {
+            do { probes.append(try await targets.follow(target)) } catch {
                 Console.error("note: \(target.name) is left out: \(error)")
             }
         }
@@ -59,7 +59,7 @@ struct WireTopCommand: AsyncParsableCommand {
     }
 
     /// Asks all nodes at the same time. One that fails is not asked again.
-    private static func ask(_ probes: inout [ProbeConnection], _ lines: Int) async -> [Counts] {
+    private static func ask(_ probes: inout [RenewingProbe], _ lines: Int) async -> [Counts] {
         // Of each kind more than are shown: the nodes' lists are put together.
         let message = Message.countRequest(CountRequest(entries: UInt32(lines * 10)))
         let answers = await withTaskGroup(of: (Int, Counts?).self) { group in

@@ -101,11 +101,13 @@ struct UpCommand: AsyncParsableCommand {
         if balancer != nil, environment[trustedProxies] == nil { environment[trustedProxies] = "127.0.0.1" }
         for child in plan.children { directory.rotateLog(child.name) }
 
-        var contents = try CredentialFiles(settings).cluster()
+        let files = CredentialFiles(settings, defaultSecretPath: directory.secretPath)
+        var contents = try files.cluster()
         contents.secrets = [secret]
         var configuration = ClientConfiguration(
             seeds: state.seeds.map(\.description), clusterName: state.cluster, credentials: Credentials(contents),
             role: .tool, name: "up")
+        configuration.credentialFiles = files.renewing(contents)
         configuration.operationTimeoutMs = 1_000
         // Lines of the client's own log would run through the status line; the children have their logs.
         var logger = context.logger("up")

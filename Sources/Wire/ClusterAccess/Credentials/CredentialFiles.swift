@@ -4,15 +4,51 @@ package import Settings
 import Wire
 package import WireTransport
 
+#if canImport(Glibc)
+    import Glibc
+#else
+    import Musl
+#endif
+
 /// The files that a process's credentials are in, as the settings name them.
 package struct CredentialFiles: Sendable {
     package let settings: ResolvedSettings
+    /// The file of the secret if the settings name none, as in the data directory of `stormo up`.
+    private let defaultSecretPath: String?
+    /// A secret that cannot be read a second time.
+    private var pipedSecret: [UInt8]?
+    /// Whether the process has already told its user of ``exposedSecrets(otherKey:)``.
+    private var hasWarned = false
 
-    package init(_ settings: ResolvedSettings) { self.settings = settings }
+    package init(_ settings: ResolvedSettings, defaultSecretPath: String? = nil) {
+        self.settings = settings
+        self.defaultSecretPath = defaultSecretPath
+    }
+
+    /// The files from which a command renews the `contents` that it has read and checked at its start. A secret from a pipe or a
+    /// terminal stays as it is, because another read would block or take the command's input.
+    package func renewing(_ contents: Credentials.Contents) -> CredentialFiles {
+        var files = self
+        files.hasWarned = true
+        var found = stat()
+        if let path = try? settings.optional(CommonSettings.secretFile), stat(path, &found) == 0,
+            found.st_mode & S_IFMT != S_IFREG
+        {
+            files.pipedSecret = contents.secrets.first
+        }
+        return files
+    }
+
+    private func clusterSecret() throws(ConfigurationError) -> [UInt8]? {
+        if let pipedSecret { return pipedSecret }
+        if let given = try ClusterSecret.load(settings) { return given }
+        guard let defaultSecretPath else { return nil }
+        return try ClusterSecret.read(path: defaultSecretPath)
+    }
 
     /// Reads what the cluster is shown and what is accepted of it. Throws when a file cannot be used, or is no longer valid.
     package func cluster() throws(ConfigurationError) -> Credentials.Contents {
-        let secret = try ClusterSecret.load(settings)
+        let secret = try clusterSecret()
         var secrets = secret.map { [$0] } ?? []
         // Named all the time, and there only while one secret replaces another.
         if secret != nil, let path = try settings.optional(CommonSettings.acceptedSecretFile), Files.exists(path) {
@@ -61,6 +97,7 @@ package struct CredentialFiles: Sendable {
 
     /// Logs a warning for each of ``exposedSecrets(otherKey:)``.
     package func warnOfExposedSecrets(otherKey: String? = nil, to logger: Logger) throws(ConfigurationError) {
+        guard !hasWarned else { return }
         for path in try exposedSecrets(otherKey: otherKey) {
             logger.warning("other users can read a secret; chmod 600 its file", metadata: ["file": "\(path)"])
         }

@@ -45,17 +45,20 @@ package struct CredentialRenewal: Sendable {
     }
 
     private func replace(with new: Credentials.Contents) {
-        let old = credentials.current
-        let isNewCertificate = old.tls?.certificate != new.tls?.certificate
-        guard
-            isNewCertificate || old.tls?.verifier.authorities != new.tls?.verifier.authorities
-                || old.secrets != new.secrets
-        else { return }
+        guard new.differs(from: credentials.current) else { return }
         credentials.replace(with: new)
         var metadata: Logger.Metadata = [:]
         if let certificate = new.tls?.certificate {
             metadata["certificate"] = "valid until \(certificate.expiryText)"
         }
         logger.notice("new credentials hold for connections from now on", metadata: metadata)
+    }
+}
+
+extension Credentials.Contents {
+    /// Whether a secret, the certificate or an authority is another one.
+    package func differs(from other: Self) -> Bool {
+        if secrets != other.secrets || tls?.certificate != other.tls?.certificate { return true }
+        return tls?.verifier.authorities != other.tls?.verifier.authorities
     }
 }
