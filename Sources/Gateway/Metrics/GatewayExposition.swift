@@ -66,10 +66,12 @@ enum GatewayExposition {
     }
 
     private static func write(_ backups: BackupStatus, _ out: inout PrometheusText) {
+        // The alerts compare ages with the interval, and an empty cluster misses no backup.
+        let intervalMs = backups.isIdle ? nil : backups.intervalMs
         let times: [(name: String, help: String, ms: UInt64?)] = [
             ("stormo_backup_age_seconds", "Time since the last backup was saved.", backups.ageMs),
             ("stormo_backup_copy_age_seconds", "Time since the last off-site copy succeeded.", backups.copyAgeMs),
-            ("stormo_backup_interval_seconds", "The longest time between two scheduled backups.", backups.intervalMs),
+            ("stormo_backup_interval_seconds", "The longest time between two scheduled backups.", intervalMs),
         ]
         for time in times {
             out.begin(time.name, .gauge, time.help)

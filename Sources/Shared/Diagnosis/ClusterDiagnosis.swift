@@ -39,7 +39,7 @@ package struct ClusterDiagnosis {
             StoredDamage(answers, labels).problems,
             ConnectionMatrix(answers, labels).problems, PartitionHealth(cluster).problems(answers, labels),
             Delays(answers).problems, EarlySigns(answers, labels).problems, QueueHealth(answers).problems,
-            KeyStorageHealth(answers).problems,
+            KeyStorageHealth(answers).problems, BackupHealth(answers.backups).problems,
         ]
         return Array(groups.joined())
     }
@@ -244,7 +244,7 @@ package struct ClusterDiagnosis {
         notes += UnfinishedUpgrade(answers).notes + ClusterTimeHealth(answers).notes + SlowLinks(answers).notes
         notes += StoredDamage(answers, labels).notes
         notes += KeyStorageHealth(answers).notes
-        notes += answers.backups?.notes ?? []
+        notes += BackupHealth(answers.backups).notes
         for member in members {
             func statistic(_ statistic: Statistic) -> UInt64 { self.statistic(statistic, of: member.id) }
             let label = labels[member.id]

@@ -45,6 +45,7 @@ package struct Problem: Encodable, Sendable, Hashable {
         case mergesBehind = "merges_behind"
         case deadSpace = "dead_space"
         case conversionNeedsSpace = "conversion_needs_space"
+        case backupFailing = "backup_failing"
         /// Only `stormo doctor` looks for it.
         case applicationStopped = "application_stopped"
 

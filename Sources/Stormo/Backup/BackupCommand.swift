@@ -64,12 +64,13 @@ package struct BackupCommand: AsyncParsableCommand {
             let backups = whole.map { SavedBackup($0) }
             var table = TextTable([
                 .init("NAME"), .init("CLUSTER"), .init("KEYS", right: true), .init("TOPICS", right: true),
-                .init("RECORDS", right: true), .init("SIZE", right: true), .init("VERSION"),
+                .init("RECORDS", right: true), .init("SIZE", right: true), .init("VERSION"), .init("CLUSTER-ID"),
             ])
             for backup in backups {
                 table.add([
                     backup.name, backup.cluster, Text.grouped(Double(backup.keys)), "\(backup.topics)",
                     Text.grouped(Double(backup.records)), Text.size(bytes: backup.bytes), backup.version,
+                    backup.clusterId ?? "-",
                 ])
             }
             format.print(
@@ -113,14 +114,16 @@ package struct BackupCommand: AsyncParsableCommand {
                 """)
 
         @Argument(help: "Directory of the backups.") var directory: String
-        @Option(help: "Name of the backup; the newest by default.") var name: String?
+        @Option(
+            help: "Name of the backup; the newest by default. Required if the directory has several clusters' backups.")
+        var name: String?
         @OptionGroup var selection: RestoreSelection
         @OptionGroup var flags: ClientFlags
         @OptionGroup var format: OutputOptions
 
         func run() async throws {
             let session = try ClientSession(flags, name: "backup")
-            let entry = try BackupFolder(path: directory).entry(named: name)
+            let entry = try BackupFolder(path: directory).entry(named: name, ofOneCluster: true)
             try entry.requireKnownRelease()
             guard selection.isEmpty else { return try await restoreSelection(of: entry, session) }
             try await entry.verify()
@@ -158,6 +161,8 @@ package struct BackupCommand: AsyncParsableCommand {
 struct SavedBackup: Encodable, Sendable {
     let name: String
     let cluster: String
+    /// Left out for a salvaged backup, and for one of a release before 0.5.0.
+    let clusterId: String?
     let version: String
     let keys: UInt64
     let topics: Int
@@ -175,6 +180,7 @@ struct SavedBackup: Encodable, Sendable {
         let manifest = entry.manifest
         name = entry.name
         cluster = manifest.cluster
+        clusterId = manifest.clusterId
         version = manifest.version
         keys = manifest.keys.reduce(0) { $0 + $1.items }
         topics = manifest.topics.count

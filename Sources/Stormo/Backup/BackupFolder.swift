@@ -29,11 +29,12 @@ struct BackupFolder: Sendable {
         for name in try names() {
             do { whole.append(try entry(name)) } catch let error as BackupError { damaged.append(error) }
         }
-        return (whole, damaged)
+        return (whole.sorted { $0.isOlder(than: $1) }, damaged)
     }
 
     /// The newest one, or that of a name. Throws ``BackupError`` when there is none.
-    func entry(named name: String?) throws -> Entry {
+    /// - Parameter ofOneCluster: whether to throw rather than choose among the backups of several clusters.
+    func entry(named name: String?, ofOneCluster: Bool = false) throws -> Entry {
         let names = try names()
         // The folder of one backup was given instead of that of all.
         if names.isEmpty, name == nil, Files.exists("\(path)/\(Self.manifestFile)"), path.last != "/", path != "." {
@@ -44,7 +45,26 @@ struct BackupFolder: Sendable {
             if let name, !names.isEmpty { throw BackupError.unknown(name: name, path: path, known: names) }
             throw BackupError.none(path: path)
         }
-        return try entry(found)
+        guard name == nil else { return try entry(found) }
+        let newest = BackupOwners(readableEntries()).newest
+        if ofOneCluster, newest.count > 1 { throw BackupError.severalClusters(path: path, newest: newest.map(\.label)) }
+        guard let chosen = newest.first else { return try entry(found) }
+        // An unreadable manifest under a later name may be the newest, and no older backup may silently take its place.
+        for later in names where later > chosen.name { _ = try entry(later) }
+        return chosen
+    }
+
+    /// The backups whose manifests can be read.
+    func readableEntries() -> [Entry] { ((try? names()) ?? []).compactMap { try? entry($0) } }
+
+    /// The newest readable backup that has this cluster's id.
+    func newest(ofCluster id: String) -> Entry? {
+        var newest: Entry?
+        for name in (try? names()) ?? [] {
+            guard let found = try? entry(name), found.manifest.clusterId == id else { continue }
+            if newest?.isOlder(than: found) ?? true { newest = found }
+        }
+        return newest
     }
 
     private func entry(_ name: String) throws -> Entry {

@@ -79,6 +79,8 @@ struct BackupManifest: Codable, Sendable, Hashable {
     var cluster: String
     /// Nil in a salvaged backup, and in one of an earlier release. The decoder finds `cluster_id` only under this spelling.
     var clusterId: String?
+    /// The clusters whose data this one took over; see `ClusterLineage`. Nil if there are none, or before 0.6.0.
+    var restoredFrom: [String]?
     /// The program that has made it.
     var version: String
     /// When it was begun and finished, in milliseconds since 1970.
@@ -179,6 +181,10 @@ enum BackupError: Error, Hashable, Sendable, CustomStringConvertible {
     case none(path: String)
     /// There is none of the name.
     case unknown(name: String, path: String, known: [String])
+    /// The directory has backups of several clusters; `newest` describes the last one of each.
+    case severalClusters(path: String, newest: [String])
+    /// The directory belongs to other clusters than the one that is to be saved.
+    case otherClusters(path: String, newest: [String])
     /// A file is not as it was written.
     case damaged(file: String, found: String)
     /// It was made by a later version of this program.
@@ -200,6 +206,12 @@ enum BackupError: Error, Hashable, Sendable, CustomStringConvertible {
         case .none(let path): "there is no backup in \(path): 'stormo backup save \(path)' makes one"
         case .unknown(let name, let path, let known):
             "there is no backup '\(name)' in \(path), which has \(known.suffix(10).joined(separator: ", "))"
+        case .severalClusters(let path, let newest):
+            "\(path) holds backups of \(newest.count) clusters: choose one with --name; the newest of each are "
+                + newest.prefix(10).joined(separator: ", ")
+        case .otherClusters(let path, let newest):
+            "\(path) holds backups of a cluster that this one was not restored from, such as \(newest.first ?? ""): "
+                + "restore that backup, move those backups away, or share the directory by running 'stormo backup save \(path)' once"
         case .damaged(let file, let found):
             "\(file) is damaged: \(found); nothing was restored from it: take a new backup, which does not use this file, or another copy"
         case .newer(let file, let format):

@@ -29,6 +29,7 @@ struct RestoreRun: Sendable {
     mutating func run() async throws {
         isResumed = try await claim()
         try await bring()
+        try await ClusterLineage.store(ClusterLineage.after(restoring: entry.manifest), in: client)
         try await client.delete(UnfinishedRestore.key)
     }
 
@@ -57,18 +58,7 @@ struct RestoreRun: Sendable {
             guard unfinished != entry.name else { return true }
             throw BackupError.unfinished(unfinished)
         }
-        if let key = try await client.scan(prefix: [], limit: 1, keysOnly: true).items.first {
-            throw BackupError.notEmpty("the cluster has keys, such as '\(key.key)'")
-        }
-        if let topic = try await client.topics().first {
-            throw BackupError.notEmpty("the cluster has topics, such as '\(topic.name)'")
-        }
-        if let queue = try await client.queues().first {
-            throw BackupError.notEmpty("the cluster has queues, such as '\(queue.name)'")
-        }
-        if try await !client.scan(prefix: TimerKey.prefix, limit: 1, keysOnly: true).items.isEmpty {
-            throw BackupError.notEmpty("the cluster has delayed records or schedules")
-        }
+        if let data = try await client.exampleOfData() { throw BackupError.notEmpty("the cluster has \(data)") }
         try await client.put(UnfinishedRestore.key, Array(entry.name.utf8))
         return false
     }

@@ -8,7 +8,8 @@ import Wire
     private static let hourMs: UInt64 = 3_600_000
 
     private func backup(atHour hour: UInt64, cluster: String = "c", version: String = "0.4.0") -> BackupFolder.Entry {
-        let manifest = BackupManifest(cluster: cluster, version: version, startedMs: hour * Self.hourMs)
+        var manifest = BackupManifest(cluster: "stormo", version: version, startedMs: hour * Self.hourMs)
+        manifest.clusterId = cluster
         return BackupFolder.Entry(name: "\(cluster)\(version)@\(hour)", path: "/backups/\(hour)", manifest: manifest)
     }
 

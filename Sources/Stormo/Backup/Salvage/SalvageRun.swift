@@ -98,6 +98,7 @@ struct SalvageRun {
     private mutating func writeParts() throws -> BackupManifest {
         var manifest = BackupManifest(
             cluster: survivors[0].identity.clusterName, version: ProgramVersion.text, startedMs: SystemClock.wallMs)
+        manifest.restoredFrom = [keys.coverage.ring.clusterID.description]
         warnOfNodes()
         let histories = survivors.map { AgreedTime(stored: $0.store.fact(.agreedTime)).leads }
         manifest.leads = histories.max { $0.changedMs < $1.changedMs } ?? LeadHistory()

@@ -13,7 +13,8 @@ struct BackupSave: Sendable {
     func run(in client: StormoClient, verifies: Bool = false) async throws -> (
         entry: BackupFolder.Entry, report: SavedBackup
     ) {
-        let previous = isFull ? nil : try? folder.entry(named: nil)
+        let id = try client.clusterIDText()
+        let previous = isFull ? nil : folder.newest(ofCluster: id)
         let (name, path) = try folder.begin(atMs: SystemClock.wallMs)
         let (writer, progress) = (PartWriter(path: path, previous: previous), BackupProgress())
         var outcome: BackupAttempts.Outcome
@@ -24,7 +25,9 @@ struct BackupSave: Sendable {
                 ).run()
             }
             outcome.manifest.leads = client.leads
-            outcome.manifest.clusterId = client.cluster?.ring?.clusterID.description
+            outcome.manifest.clusterId = id
+            let lineage = try await ClusterLineage.read(from: client)
+            outcome.manifest.restoredFrom = lineage.isEmpty ? nil : lineage
             if verifies { try await BackupFolder.Entry(name: name, path: path, manifest: outcome.manifest).verify() }
             try folder.finish(name, outcome.manifest)
         } catch {

@@ -18,17 +18,21 @@ struct BackupRetention: Hashable, Sendable, ExpressibleByArgument {
         }
     }
 
-    /// Returns the backups to delete. `verified` always stays, and so do those of other clusters and of later releases.
+    /// Returns the backups to delete. `verified` always stays, and so do those without its cluster's id and those of later releases.
     func surplus(of backups: [BackupFolder.Entry], verified: BackupFolder.Entry) -> [BackupFolder.Entry] {
-        let own = backups.filter { $0.manifest.cluster == verified.manifest.cluster && !$0.manifest.isOfLaterRelease }
-            .sorted { ($0.manifest.startedMs, $0.name) > ($1.manifest.startedMs, $1.name) }
-        var kept: Set = [verified.name]
+        guard let id = verified.manifest.clusterId else { return [] }
+        let own = backups.filter { $0.manifest.clusterId == id && !$0.manifest.isOfLaterRelease }
+            .sorted { $1.isOlder(than: $0) }
+        // A backup stays under all its names: one of them may be a link, or a copy that was never finished.
+        var kept: Set = [verified.manifest.startedMs]
         for (periodMs, count) in counts {
             var periods: Set<UInt64> = []
             for backup in own where periods.count < count {
-                if periods.insert(backup.manifest.startedMs / periodMs).inserted { kept.insert(backup.name) }
+                if periods.insert(backup.manifest.startedMs / periodMs).inserted {
+                    kept.insert(backup.manifest.startedMs)
+                }
             }
         }
-        return own.filter { !kept.contains($0.name) }
+        return own.filter { !kept.contains($0.manifest.startedMs) }
     }
 }

@@ -17,6 +17,8 @@ struct BackupSchedule: Sendable {
     private static let leaseMs: UInt64 = 30_000
     /// The pauses after failures. The longest also bounds every other sleep, so that a corrected clock takes effect.
     private static let pausesMs: ClosedRange<UInt64> = 2_000...300_000
+    /// The pause while there is nothing to save, in milliseconds.
+    private static let idlePauseMs: UInt64 = 10_000
     /// Times of the schedule among which its longest interval is looked for: a week of minutes.
     private static let surveyedTimes = 10_080
 
@@ -29,6 +31,10 @@ struct BackupSchedule: Sendable {
     private let intervalMs: UInt64
     /// The time of day of this process's last backup, which the cluster may have failed to store.
     private var savedMs: UInt64 = 0
+    /// Whether an earlier process may have left its last backup without a copy.
+    private var mayOweCopy = true
+    /// The last warning of a state that lasts, which is printed once.
+    private var lastNotice: String?
 
     init(
         client: StormoClient, save: BackupSave, times: CronExpression, retention: BackupRetention?, copy: CopyCommand?,
@@ -42,8 +48,8 @@ struct BackupSchedule: Sendable {
         intervalMs = zip(next, next.dropFirst()).map { $1 - $0 }.max() ?? 0
     }
 
-    /// Returns only by throwing `CancellationError`.
-    mutating func run() async throws {
+    /// Returns when no node answers any more. Throws only `CancellationError`.
+    mutating func runUntilDisconnected() async throws {
         var backoff = Backoff(pauseMs: Self.pausesMs)
         while true {
             var pauseMs: UInt64
@@ -51,10 +57,20 @@ struct BackupSchedule: Sendable {
                 // A cluster with full disks may refuse this write, and must be saved all the same.
                 try? await BackupStatus.expectBackups(everyMs: intervalMs, withCopies: copy != nil, in: client)
                 pauseMs = try await waitMs()
-                if pauseMs == 0 { pauseMs = try await takeTurn() }
+                if pauseMs == 0 {
+                    pauseMs = try await maySave() ? try await takeTurn() : Self.idlePauseMs
+                } else if mayOweCopy {
+                    try await makeUpForCopy()
+                    pauseMs = 0
+                }
                 backoff.reset()
             } catch {
                 try Task.checkCancellation()
+                guard await !client.answeringNodes().isEmpty else {
+                    try Task.checkCancellation()
+                    return Console.warning("no node answers: \(error); connecting again")
+                }
+                await report(error, of: .saved)
                 pauseMs = backoff.nextMs()
                 Console.warning("the backup failed: \(error); the next attempt is in \(Text.duration(ms: pauseMs))")
             }
@@ -69,6 +85,40 @@ struct BackupSchedule: Sendable {
         let lastMs = max(nowMs - min(nowMs, ageMs), savedMs <= nowMs ? savedMs : 0)
         let dueMs = times.timesInUTC(after: lastMs).first { _ in true } ?? .max
         return dueMs - min(dueMs, nowMs)
+    }
+
+    /// Returns false while there is nothing to save, and throws if the directory is another cluster's.
+    private mutating func maySave() async throws -> Bool {
+        switch try await SaveDecision.read(for: save, from: client) {
+        case .save:
+            return true
+        case .wait(let reason):
+            try? await BackupStatus.record(idle: reason, everyMs: intervalMs, in: client)
+            warnOnce("no backup is saved yet: \(reason)")
+            return false
+        case .refuse(let error):
+            throw error
+        }
+    }
+
+    private mutating func warnOnce(_ notice: String) {
+        if notice != lastNotice { Console.warning(notice) }
+        lastNotice = notice
+    }
+
+    /// Tells the cluster, where `status` finds it. If that fails too, the step becomes overdue.
+    private func report(_ error: any Error, of step: BackupStatus.Event) async {
+        try? await BackupStatus.record(
+            error: "\(ClientSession.person): \(error)", of: step, everyMs: intervalMs, in: client)
+    }
+
+    /// Copies the cluster's last backup if it is here, and its copy has failed or was interrupted.
+    private mutating func makeUpForCopy() async throws {
+        mayOweCopy = false
+        guard copy != nil, let entry = save.folder.newest(ofCluster: try client.clusterIDText()) else { return }
+        let last = try await BackupStatus(from: client).successes
+        guard last[.saved]?.text == entry.name, last[.copied]?.text != entry.name, try await maySave() else { return }
+        try await copyOffSite(entry)
     }
 
     /// Saves, prunes and copies, unless another host is faster. Returns the pause before the next look at the schedule.
@@ -96,27 +146,44 @@ struct BackupSchedule: Sendable {
         defer { close(claim) }
         let (entry, report) = try await save.run(in: client, verifies: true)
         savedMs = client.timeOfDayMs
+        mayOweCopy = false
         format.print(
             report,
             lines: ["\(entry.path): \(report.summary); \(Text.size(bytes: report.writtenBytes ?? 0)) of it are new"])
+        await prune(verified: entry)
+        return entry
+    }
+
+    private mutating func prune(verified entry: BackupFolder.Entry) async {
+        guard let retention else { return }
         do {
-            for old in retention?.surplus(of: try save.folder.entries().whole, verified: entry) ?? [] {
+            let backups = try save.folder.entries().whole
+            for old in retention.surplus(of: backups, verified: entry) {
                 try save.folder.remove(old)
                 if format.output == .table { Console.line("\(old.path) is pruned") }
             }
-        } catch { Console.warning("old backups were not pruned: \(error)") }
-        return entry
+            try? await BackupStatus.record(.pruned, of: entry.name, in: client)
+            if backups.contains(where: { $0.manifest.clusterId != entry.manifest.clusterId }) {
+                warnOnce(
+                    "\(save.folder.path) has backups without this cluster's id, which are never pruned: "
+                        + "find them with 'stormo backup list', and delete those that you no longer need")
+            }
+        } catch {
+            await report(error, of: .pruned)
+            Console.warning("old backups were not pruned: \(error)")
+        }
     }
 
     /// A failure leaves the backup where it is, and the next backup is copied again.
     private func copyOffSite(_ entry: BackupFolder.Entry) async throws {
         guard let copy else { return }
         do {
-            try await copy.run(on: entry.path)
+            try await copy.run(on: entry.path, clusterID: entry.manifest.owner)
             if format.output == .table { Console.line("\(entry.path) is copied") }
             try? await BackupStatus.record(.copied, of: entry.name, in: client)
         } catch {
             try Task.checkCancellation()
+            await report(error, of: .copied)
             Console.warning("\(entry.path) was not copied: \(error)")
         }
     }

@@ -22,13 +22,15 @@ struct CopyCommand: Sendable {
     /// Whether its output goes to standard error, because a program reads the standard output.
     let printsToErrors: Bool
 
-    /// Runs it with the folder as `$1`. The time limit and a cancellation stop its whole process group.
-    func run(on folder: String) async throws {
+    /// Runs it with the folder as `$1` and the cluster's id as `$2`. The time limit and a cancellation stop its whole process group.
+    func run(on folder: String, clusterID: String) async throws {
         let environment = sequence(first: environ) { $0 + 1 }.prefix { $0.pointee != nil }
             .compactMap { $0.pointee.map { String(cString: $0) } }
         let group = try ChildProcess.start(
             "/bin/sh",
-            arguments: ["sh", "-c", (printsToErrors ? "exec >&2; " : "") + text, "sh", Files.absolute(folder)],
+            arguments: [
+                "sh", "-c", (printsToErrors ? "exec >&2; " : "") + text, "sh", Files.absolute(folder), clusterID,
+            ],
             environment: environment,
             input: nil,
             output: .inherited)
@@ -41,9 +43,9 @@ struct CopyCommand: Sendable {
                 if !hasEnded { _ = await Self.wait(for: group, ms: Self.graceMs) }
             }.value
             try Task.checkCancellation()
-            throw Failure(description: "the command was stopped after \(Self.runMsMax / 3_600_000) hours")
+            throw Failure(description: "the command of --then was stopped after \(Self.runMsMax / 3_600_000) hours")
         }
-        guard exit == .code(0) else { throw Failure(description: "the command ended with \(exit)") }
+        guard exit == .code(0) else { throw Failure(description: "the command of --then ended with \(exit)") }
     }
 
     /// Returns nil if the time passes or the task is cancelled first.

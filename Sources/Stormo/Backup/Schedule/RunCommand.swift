@@ -9,9 +9,14 @@ extension BackupCommand {
             commandName: "run", abstract: "Save backups on a schedule, prune old ones, and copy each new one off-site.",
             discussion: """
                 It runs until it is interrupted, and saves at once if the cluster has missed a time. Several hosts may run it: one \
-                of them saves each backup, into its own directory. Nothing is pruned unless the new backup verifies.
-                  stormo backup run /srv/backups --keep 24h,14d --then 'restic backup "$1"'
+                of them saves each backup, into its own directory. Nothing is pruned unless the new backup verifies, and never \
+                another cluster's backup. It waits while the cluster holds only accounts, and does not start saving into the \
+                directory of a cluster that this one was not restored from.
+                  stormo backup run /srv/backups --keep 24h,14d --then 'restic backup --tag "$2" "$1"'
                 """)
+
+        /// The pause between attempts to connect again.
+        private static let reconnectPause: Duration = .seconds(5)
 
         @Argument(help: "Directory of the backups.") var directory: String
         @Option(help: "When to save: the five fields of a crontab line, in UTC.") var cron = "17 * * * *"
@@ -21,7 +26,9 @@ extension BackupCommand {
                 valueName: "periods"))
         var keep: BackupRetention?
         @Option(
-            help: ArgumentHelp("A shell command to run after each backup. $1 is the new folder.", valueName: "command"))
+            help: ArgumentHelp(
+                "A shell command to run after each backup. $1 is the new folder, and $2 the cluster's id.",
+                valueName: "command"))
         var then: String?
         @OptionGroup var flags: ClientFlags
         @OptionGroup var format: OutputOptions
@@ -44,10 +51,31 @@ extension BackupCommand {
             let copy = then.flatMap {
                 $0.isEmpty ? nil : CopyCommand(text: $0, printsToErrors: format.output != .table)
             }
-            try await session.runUntilInterrupt { [keep, format, times = try times()] client in
+            let follow: @Sendable (StormoClient) async throws -> Void = { [keep, format, times = try times()] client in
                 var schedule = BackupSchedule(
                     client: client, save: save, times: times, retention: keep, copy: copy, format: format)
-                try await schedule.run()
+                try await schedule.runUntilDisconnected()
+            }
+            try await session.runUntilInterrupt(follow)
+            try await ClientSession.untilInterrupt { try await Self.reconnect(session, follow) }
+        }
+
+        /// A client stays with the cluster that it found first, so only a new one reaches a cluster that was rebuilt.
+        private static func reconnect(
+            _ session: ClientSession, _ follow: @escaping @Sendable (StormoClient) async throws -> Void
+        ) async throws {
+            var reported = ""
+            while true {
+                try await Task.sleep(for: reconnectPause)
+                session.reloadCredentials()
+                do {
+                    try await session.run(follow)
+                    reported = ""
+                } catch {
+                    try Task.checkCancellation()
+                    if reported != "\(error)" { Console.warning("no backup can be saved: \(error)") }
+                    reported = "\(error)"
+                }
             }
         }
     }

@@ -12,8 +12,8 @@ struct DoctorCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "doctor", abstract: "Check everything that keeps a cluster healthy, and say how to repair it.",
         discussion: """
-            Looks at keys, nodes, connections in both directions, clocks, disks, topics, latency, redundancy, versions and \
-            settings. Each problem comes with the command that repairs it. Exits with 0 when all is well, 1 when something needs action, and 2 when a \
+            Looks at keys, nodes, connections in both directions, clocks, disks, topics, latency, redundancy, versions, \
+            settings and backups. Each problem comes with the command that repairs it. Exits with 0 when all is well, 1 when something needs action, and 2 when a \
             part of the data cannot be read or written.
             """)
 

@@ -125,7 +125,17 @@ struct DoctorReport: Encodable, Sendable {
                     versions.isEmpty ? .unknown("") : together(versions.joined(separator: ", ") + " on all nodes")),
                 check("settings", [.differentSettings, .ignoredZone], together("those that must agree do")),
             ] + (applications.isEmpty ? [] : [check("applications", [.applicationStopped], .well(""))])
+        if let backups = Self.backups(answers) { checks.append(check("backups", [.backupFailing], backups)) }
         severity = .worst(problems)
+    }
+
+    /// Nil without a schedule.
+    private static func backups(_ answers: ClusterAnswers) -> Finding? {
+        let notes = BackupHealth(answers.backups).notes
+        guard notes.isEmpty else { return .noted(notes) }
+        guard let status = answers.backups, status.intervalMs != nil else { return nil }
+        guard let ageMs = status.ageMs else { return .unknown(" before the first one is saved") }
+        return .well("the last one is \(Text.duration(ms: ageMs)) old")
     }
 
     private static func storage(_ answers: ClusterAnswers) -> Finding {
