@@ -345,4 +345,7 @@ if let wanted = Context.environment["STORMO_TESTS"]?.split(separator: " ").map(S
     package.targets.removeAll { $0.isTest && $0.name.hasSuffix("Tests") && !wanted.contains($0.name) }
     let isKitUsed = package.targets.contains { $0.isTest && $0.name.hasPrefix("Gateway") && wanted.contains($0.name) }
     if !isKitUsed { package.targets.removeAll { $0.name == "GatewayTestKit" } }
+} else {
+    // These drive the release build and need further tools, so a plain `swift test` leaves them out.
+    package.targets.removeAll { $0.name == "ProcessTests" }
 }

@@ -4,7 +4,7 @@ import PackageDescription
 let package = Package(
     name: "examples",
     dependencies: [
-        .package(url: "https://example.org/stormo.git", branch: "main")
+        .package(url: "https://example.org/stormo.git", revision: "d30dd60036dde1838cb5c5491f2e46034e1c3729")
     ],
     targets: [
         .executableTarget(

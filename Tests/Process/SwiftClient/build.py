@@ -19,7 +19,8 @@ SCRATCH = (ROOT / ".build/outside-package").resolve()
 CLONES = (ROOT / ".build/repositories").resolve()
 REPOSITORY = SCRATCH / "stormo.git"
 PACKAGE = SCRATCH / "examples"
-DEPENDENCY = 'url: "https://example.org/stormo.git", branch: "main"'
+RELEASE = (ROOT / ".ci/last-release").read_text().strip()
+DEPENDENCY = f'url: "https://example.org/stormo.git", revision: "{RELEASE}"'
 
 
 def git(*arguments):
