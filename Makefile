@@ -51,13 +51,12 @@ build-in = env PKG_CONFIG_PATH=$(STATIC) deploy/with-progress $(1)/release.yaml 
 BUILD := $(call build-in,.build)
 # The program that is shipped is compiled with a stored profile, in a folder of its own. No test looks into its modules. A profile names
 # a local function after its object file, so both builds leave the folder out of that name. The compiler would keep the object of
-# an unchanged file when only the profile's flags differ. Only this program lacks all run-time checks of exclusive access.
+# an unchanged file when only the profile's flags differ.
 PROFILE := deploy/profile/stormo.profdata.xz
 GUIDED := .build/guided
 SHIPPED := $(GUIDED)/release/stormo
 BUILD_GUIDED := unset STORMO_TESTABLE; deploy/with-pages $(SHIPPED) $(call build-in,$(GUIDED)) --scratch-path $(GUIDED) --product stormo \
-  -Xswiftc -Xllvm -Xswiftc -static-func-full-module-prefix=false -Xswiftc -Xfrontend -Xswiftc -disable-incremental-llvm-codegen \
-  -Xswiftc -enforce-exclusivity=unchecked
+  -Xswiftc -Xllvm -Xswiftc -static-func-full-module-prefix=false -Xswiftc -Xfrontend -Xswiftc -disable-incremental-llvm-codegen
 # Each file of bitcode names the libraries that it needs, and lld would map them anew for each until it runs out of mappings.
 # These are the ones that neither Package.swift nor pkg-config names.
 LIBRARIES := swiftCore swift_Concurrency swift_StringProcessing swift_RegexParser swiftRegexBuilder swiftGlibc swiftDispatch \
@@ -83,10 +82,9 @@ endif
 # The process tests drive the release build, so the debug build compiles them only if they are named.
 IN_PROCESS := $(filter-out ProcessTests,$(sort $(TEST_TARGETS)))
 DEBUG_TESTS = STORMO_TESTS='$(or $(ONLY),$(IN_PROCESS))'
-RELEASE_TESTS := $(if $(ONLY),STORMO_TESTS='$(ONLY)')
+RELEASE_TESTS := STORMO_TESTS='$(or $(ONLY),$(sort $(TEST_TARGETS)))'
 ALL_LONG_SUITES := $(filter $(addsuffix .%,$(or $(ONLY),$(IN_PROCESS))),$(shell grep '^[A-Z]' Tests/long-suites))
 LONG_SUITES = $(if $(SUITE),,$(if $(filter debug,$(CONFIGURATION)),$(ALL_LONG_SUITES)))
-TEST = Tests/run .build/$(CONFIGURATION)/stormoPackageTests.xctest --testing-library swift-testing $(LONG_SUITES:%=--skip ^%/)
 # The program that the process tests, the soak and the benchmarks run: `release`, or `shipped`.
 PROGRAM ?= release
 ifeq ($(filter release shipped,$(PROGRAM)),)
@@ -97,8 +95,9 @@ TEST_RELEASE := STORMO_BINARY=$(CURDIR)/$(BINARY) Tests/run $(RELEASE)PackageTes
 RUN_LANES = STORMO_BINARY=$(CURDIR)/$(BINARY) Tests/run-lanes --lanes $(LANES) $(RELEASE)PackageTests.xctest
 # Suites without connections, processes and waiting.
 DECISIONS := WireTests QueueCoreTests SpecTests MembershipTests NodeCoreTests SimulationTests SampleDataTests TidyTests
-# run-tests FILTERS,FLAGS: runs the tests whose names begin with one of the filters, if there is one.
-run-tests = $(if $(1),@$(TEST) $(2) $(foreach start,$(1),--filter '^$(start)'))
+# run-tests FILTERS: runs the tests whose names begin with one of the filters, if there is one.
+run-tests = $(if $(1),@Tests/run Tests/run-shards .build/$(CONFIGURATION)/stormoPackageTests.xctest '$(subst $() ,|,$(strip $(1)))' \
+  --skip $(LONG_SUITES) --computing $(DECISIONS))
 
 # This build keeps the checks of exclusive access, and can break rules.
 SIMULATOR := .build/mutants/release/stormo-sim
@@ -118,7 +117,7 @@ SWIFT_MIN := 6.2
 PACKAGES := liblz4-dev libsqlite3-dev libssl-dev libjemalloc-dev libmosquitto-dev libjs-leaflet libjs-chart.js tzdata ca-certificates
 TEST_PACKAGES := python3 strace sqlite3 openssl git
 # Tools of the process tests. Debian starts some of them as services, so only `make test-tools` installs them.
-TOOL_PACKAGES := python3-venv curl jq xz-utils chromium iproute2 openssh-server tshark prometheus haproxy \
+TOOL_PACKAGES := python3-venv curl procps jq xz-utils chromium iproute2 openssh-server tshark prometheus haproxy \
   prometheus-alertmanager systemd mosquitto mosquitto-clients nftables
 
 help:
@@ -229,17 +228,14 @@ dist: shipped
 sample-data: packages
 	swift run stormo-sample-data deploy/sample-data
 
-# Tests of decisions have both cores; those that open connections or measure time run one after another.
 test: $(if $(filter debug,$(CONFIGURATION)),debug-tests,tests)
-	$(call run-tests,$(addsuffix \.$(if $(SUITE),.*($(SUITE))),$(filter $(DECISIONS),$(or $(ONLY),$(IN_PROCESS)))))
-	$(call run-tests,$(addsuffix \.$(if $(SUITE),.*($(SUITE))),$(filter-out $(DECISIONS),$(or $(ONLY),$(IN_PROCESS)))),--no-parallel)
+	$(call run-tests,$(addsuffix \.$(if $(SUITE),.*($(SUITE))),$(or $(ONLY),$(IN_PROCESS))))
 	@[ -z "$(LONG_SUITES)" ] || echo "not run: long suites, which OPTIMISED=1 and 'make test-long' add: $(LONG_SUITES)"
 
 # What `make test` leaves out, with the release build.
 test-long-suites: CONFIGURATION := release
 test-long-suites: tests
-	$(call run-tests,$(addsuffix /,$(filter $(DECISIONS:%=%.%),$(ALL_LONG_SUITES))))
-	$(call run-tests,$(addsuffix /,$(filter-out $(DECISIONS:%=%.%),$(ALL_LONG_SUITES))),--no-parallel)
+	$(call run-tests,$(addsuffix /,$(ALL_LONG_SUITES)))
 
 # The program that users run, and everything that tests it.
 tests: test-packages release
@@ -315,6 +311,7 @@ sim: stormo-sim-with-mutants
 	$(SIMULATOR) run --groups --seeds $(SEEDS) $(ARGS)
 	$(SIMULATOR) run --queues --seeds $(SEEDS) $(ARGS)
 	$(SIMULATOR) run --recoveries --seeds $(SEEDS) $(ARGS)
+	$(SIMULATOR) run --shapes --seeds $(SEEDS) $(ARGS)
 
 sim-mutants: stormo-sim-with-mutants
 	$(MUTANTS) $(ARGS)

@@ -175,5 +175,34 @@ class Reports(Folder):
         self.assertIn("at least 1", self.call(TESTS / "run-lanes", "--times", "0", "binary", "OneTests", status=2).stderr)
 
 
+class Shards(Folder):
+    # It records the tests that its filter selects. One of them fails, and one is listed but never runs.
+    BINARY = """#!/usr/bin/env python3
+import re, sys
+tests = [f"{module}.S{number}/{name}()" for module in ("Core", "Net") for number in range(14) for name in "ab"] + ["Bad.S/a()"]
+if "--list-tests" in sys.argv:
+    sys.exit(print(*tests, "Idle.S/a()", sep="\\n"))
+chosen = [test for test in tests if re.search(sys.argv[-1], test)]
+with open("runs", "a") as file:
+    file.write("".join(f"{test} {'--no-parallel' in sys.argv}\\n" for test in chosen))
+print(f"Test run with {len(chosen)} tests")
+sys.exit("Bad.S/a()" in chosen)
+"""
+
+    def run_shards(self, *arguments, status=0):
+        self.write("binary", self.BINARY)
+        return self.call(TESTS / "run-shards", "binary", *arguments, status=status)
+
+    def test_each_test_runs_once_and_only_computing_ones_share_their_process(self):
+        self.assertIn("tests: 54 passed", self.run_shards("Core|Net", "--skip", "Net.S1", "--computing", "Core").stdout)
+        suites = [(module, number) for module in ("Core", "Net") for number in range(14) if (module, number) != ("Net", 1)]
+        expected = [f"{module}.S{number}/{name}() {module == 'Net'}" for module, number in suites for name in "ab"]
+        self.assertCountEqual((self.root / "runs").read_text().splitlines(), expected)
+
+    def test_a_test_that_fails_or_does_not_run_fails_the_run(self):
+        for pattern, message in [("Net|Bad", "1 of 3 shards failed"), ("Idle", "1 of 1 shards failed"), ("Gone", "no test matches")]:
+            self.assertIn(message, self.run_shards(pattern, status=1).stderr)
+
+
 if __name__ == "__main__":
     unittest.main()
