@@ -7,9 +7,9 @@ import WireTransport
 @Suite struct HandshakeMachineTests {
     typealias Terms = HandshakeMachine.Terms
 
-    // Both bodies carry `ProtocolFeatures.known`, here 0x3FD97: a new feature changes the codes.
-    static let connectorMAC = "43fdda9619f42b6e22d470ac0080cfd8c03844222aa1c6866e021aa50a8cc4e6"
-    static let listenerMAC = "92d275ff65cfc83f41dcbff05f7ebd677ac1dbe3409dedb4d12d2b95f8c92d07"
+    // Both bodies carry `ProtocolFeatures.known`, here 0x7FD97: a new feature changes the codes.
+    static let connectorMAC = "274e3362085e4287658a0352c6874188e93887320f9428bc44981636dbd859c9"
+    static let listenerMAC = "b47e8c3665f506a561e7377afc942cc4f443e037aa6ea7ae0364f38680f1239a"
 
     func terms(_ name: String, id: UInt64, incarnation: UInt64, nonce: UInt8) -> Terms {
         Terms(
