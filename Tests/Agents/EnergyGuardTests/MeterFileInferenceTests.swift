@@ -17,7 +17,7 @@ struct MeterFileInferenceTests {
     }
 
     /// The readings as `hour:kwh:kw`, and then the warnings.
-    private func texts(_ rows: [(hours: Double, cells: String)], _ flags: [String: String] = ["usage": "e"]) throws
+    private func texts(_ rows: [(hours: Double, cells: String)], _ flags: [String: String] = ["usage": "e:kWh"]) throws
         -> [String]
     {
         let file = try MeterFiles.read(table("time,e", rows), flags)
@@ -85,7 +85,7 @@ struct MeterFileInferenceTests {
     @Test func theFirstAndLastRowShowWhetherTimesAreEnds() throws {
         let ends = (1...96).map { (hours: Double($0) / 4, cells: "0.25") }
         #expect(try texts(ends).first == "0.0:0.0:1.0" && texts(ends).last == "24.0:24.0:1.0")
-        #expect(try texts(ends, ["usage": "e", "stamps": "start"]).last == "24.25:24.0:1.0")
+        #expect(try texts(ends, ["usage": "e:kWh", "stamps": "start"]).last == "24.25:24.0:1.0")
         #expect(try texts([(0, "")] + ends).first == "0.25:0.0:1.0", "the row of midnight is there, and empty")
     }
 
@@ -97,7 +97,7 @@ struct MeterFileInferenceTests {
     @Test func samplesOfPowerAreIntegratedExceptAcrossGaps() throws {
         let rows = [(0.0, "2"), (0.25, "6"), (3, "2"), (3.5, "2")]
         #expect(
-            try texts(rows, ["energy": "none", "power": "e"]) == [
+            try texts(rows, ["energy": "none", "power": "e:kW"]) == [
                 "0.0:0.0:2.0", "0.25:1.0:6.0", "3.0:1.0:2.0", "3.5:2.0:2.0", "The energy is an es",
                 "1 gaps of over two ",
             ])

@@ -36,6 +36,7 @@ package struct DateEvidence: Sendable {
     private var open: Example?
     private var hasPoints = false
     private var stepsOfOneDay = (dayFirst: 0, monthFirst: 0)
+    private var swaps = (dayFirst: SwappedDates(), monthFirst: SwappedDates())
     private var previous: DateText.Day?
 
     /// Whether the cells are ranges such as `00:00-00:15`. An offset such as `-05:00` does not stay just after the time before it.
@@ -59,6 +60,14 @@ package struct DateEvidence: Sendable {
         }
     }
 
+    /// The problem of a column in which, read in this order, day and month are swapped wherever they can be; otherwise nil.
+    package func swapProblem(in order: DateText.Order) -> String? {
+        (order == .dayFirst ? swaps.dayFirst : swaps.monthFirst).example.map {
+            "line \($0.line): day and month seem swapped in the first twelve days of each month, as a spreadsheet "
+                + "of another locale saves them: use the original file"
+        }
+    }
+
     mutating func add(_ date: DateText, writtenAs text: String, line: Int) {
         if let clockMs = date.start.clockMs {
             clocks += 1
@@ -77,9 +86,11 @@ package struct DateEvidence: Sendable {
         guard day != previous else { return }
         defer { previous = day }
         if previous != nil { dayChanges += 1 }
-        guard day.isOrderOpen else { return }
         let example = Example(text: text, line: line)
         let (asDayFirst, asMonthFirst) = (day.number(.dayFirst), day.number(.monthFirst))
+        swaps.dayFirst.add(asDayFirst, example)
+        swaps.monthFirst.add(asMonthFirst, example)
+        guard day.isOrderOpen else { return }
         if asMonthFirst == nil { onlyDayFirst = onlyDayFirst ?? example }
         if asDayFirst == nil { onlyMonthFirst = onlyMonthFirst ?? example }
         if asDayFirst != asMonthFirst { open = open ?? example }

@@ -30,6 +30,7 @@ struct TableRecorder {
     private var hasUnlikeHeader = false
     private var selected = 0
     private var blocks: TableBlocks?
+    private var separators = RowSeparators([])
 
     /// Remarks split the rows into series only if times repeat without that.
     static func record(
@@ -37,7 +38,10 @@ struct TableRecorder {
     ) throws -> Recording {
         var recorder = try Self(table, options: options, splitsByRemarks: splitsByRemarks)
         try table.scan(keepsRepeatedHeaders: true, progress: progress) { try recorder.add($0) }
-        let recording = try recorder.finish()
+        var recording = try recorder.finish()
+        recording.selectors = recorder.separators.separating.flatMap { column in
+            column.values.prefix(4).map { options.choice(selecting: "\(column.name)=\($0)") }
+        }
         let repeatsTimes =
             try !recorder.layout.remarks.isEmpty
             && recording.channels.indices.contains {
@@ -96,9 +100,8 @@ struct TableRecorder {
         recording.titles = table.preamble.joined().map(Words.init)
         recording.ignoredColumns = layout.ignored.map(table.uniqueName)
         recording.stamps = times.end == nil ? times.start.role : nil
-        recording.selectors = layout.others.flatMap { column in
-            column.values.prefix(4).map { options.choice(selecting: "\(column.name)=\($0)") }
-        }
+        let selectedColumns = conditions.compactMap(\.column)
+        separators = RowSeparators(layout.others.filter { !selectedColumns.contains($0.index) })
     }
 
     private mutating func add(_ row: TableRow) throws {
@@ -138,6 +141,7 @@ struct TableRecorder {
         }
         if let block, options.selections.contains(where: { TableBlocks.isName($0) && $0 != block.name }) { return }
         let group = try group(of: row, in: block)
+        separators.add(row, atMs: time.localMs)
         for index in recording.totals.indices { recording.totals[index].add(row) }
         if let slots = times.slots {
             try addDay(row, slots, time, channel: groups[group].channels[0], floor: floor)

@@ -37,6 +37,17 @@ struct MeterPlan: Sendable {
         if candidates.isEmpty, let first = findings.firstSkipped {
             throw MeterFileRefusal("no row can be read, such as \(first)")
         }
+        do throws(MeterFileRefusal) {
+            self = try Self(candidates, of: recording, options: options, findings: &findings)
+        } catch {
+            guard options.unit == nil, !error.choices.isEmpty else { throw error }
+            throw MeterFileRefusal(error.reason, error.choices.flatMap { UnitRule.withUnits($0, among: candidates) })
+        }
+    }
+
+    private init(
+        _ candidates: [Candidate], of recording: Recording, options: MeterFileOptions, findings: inout Findings
+    ) throws(MeterFileRefusal) {
         let hasStamps =
             recording.stamps ?? options.stamps != nil || candidates.contains { !$0.traits.lengthsMs.isEmpty }
         let roles = try ChannelRoles(candidates, hasStamps: hasStamps, options: options)
@@ -166,6 +177,7 @@ struct MeterPlan: Sendable {
             let conflicts = candidate.traits.conflicts
             let isTolerated =
                 conflicts.count < 2 || 10 * conflicts.count <= candidate.traits.count
+                || candidate.traits.risesWithinMinutes
                 || candidate.channel.flag != nil && recording.selectors.isEmpty
             guard conflicts.count > 0, isExact || !isTolerated else { continue }
             let reason =

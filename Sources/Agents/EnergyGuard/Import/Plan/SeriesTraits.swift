@@ -40,6 +40,8 @@ struct SeriesTraits {
     private var lastMoments = 0
     private var steps: [Int64: Int] = [:]
     private var stepCount = 0
+    /// Unlike `falls`, this includes the rows that share a time.
+    private var fallsBetweenRows = 0
     private var firstNegative: Double?
     // Zeros and negative values, which registers show as faults, are left out of these.
     private var rises = 0
@@ -55,6 +57,7 @@ struct SeriesTraits {
             var (previous, previousPositive): (SeriesPoint?, SeriesPoint?)
             while let point = try cursor.next() {
                 defer { previous = point }
+                if let previous, point.value < previous.value { fallsBetweenRows += 1 }
                 if let previous, previous.ms == point.ms {
                     addDuplicate(point, of: previous)
                     continue
@@ -99,6 +102,9 @@ struct SeriesTraits {
     var isDaily: Bool { lengthsMs.min() ?? stepMs ?? 0 >= 23 * 3_600_000 }
 
     var neverFalls: Bool { falls == 0 && rises > 0 }
+
+    /// Whether this is one register whose times have lost their seconds. The rows of two registers would fall in every minute.
+    var risesWithinMinutes: Bool { shape == .rising && stepMs ?? .max <= 60_000 && 20 * fallsBetweenRows <= count }
 
     var shape: Shape {
         if falls > 0, falls == restarts, rises >= 3 * falls, stepMs ?? 0 < CivilTime.dayMs / 2 { return .risingDaily }

@@ -103,16 +103,42 @@ struct UnitRule {
         kw > 0 ? quantity.units.first { (0.2...5).contains(rate / $0.divisor / kw) } : nil
     }
 
+    /// Splits a choice of columns into one for each unit, if the default of its flag could be 1,000 times too high.
+    static func withUnits(_ choice: MeterFileRefusal.Choice, among candidates: [Candidate]) -> [MeterFileRefusal.Choice]
+    {
+        let forms: [MeterFileOptions.Name: ChannelMeaning.Form] = [
+            .energy: .register, .usage: .usage, .power: .meanPower, .meanPower: .meanPower,
+        ]
+        let columns = ColumnChoice(choice.value)
+        guard columns.unit == nil, let flag = MeterFileOptions.Name(rawValue: choice.option), let form = forms[flag],
+            let parts = columns.terms({ name in candidates.filter { $0.channel.column == name } }),
+            parts.allSatisfy({ $0.meaning.unit == nil })
+        else { return [choice] }
+        let rate = parts.reduce(0) { $0 + $1.traits.meanRate(as: form) }
+        guard !isLargeUnitEvident(rate, of: parts, form: form) else { return [choice] }
+        let quantity: MeterUnit.Quantity = form == .meanPower ? .power : .energy
+        return quantity.units.prefix(2).reversed().map { unit in
+            let meaning = [choice.meaning, mean(rate, in: unit)].filter { !$0.isEmpty }.joined(separator: ", ")
+            return .init(flag, "\(choice.value):\(unit.symbol)", meaning)
+        }
+    }
+
+    private static func isLargeUnitEvident(_ rate: Double, of parts: [Candidate], form: ChannelMeaning.Form?) -> Bool {
+        // Whole numbers are how small units are written.
+        rate < (parts.allSatisfy(\.traits.isWhole) && form != .register ? plausibleKw / 10 : plausibleKw)
+    }
+
+    private static func mean(_ rate: Double, in unit: MeterUnit) -> String {
+        "a mean of \((rate / unit.divisor * 1_000).rounded() / 1_000) kW"
+    }
+
     private func guess(_ quantity: MeterUnit.Quantity, rate: Double, _ findings: inout Findings)
         throws(MeterFileRefusal) -> MeterUnit
     {
         let (large, small) = (quantity.units[0], quantity.units[1])
-        guard roles.main[0].channel.flag == nil else { return large }
-        func mean(_ unit: MeterUnit) -> String { "a mean of \((rate / unit.divisor * 1_000).rounded() / 1_000) kW" }
-        // Whole numbers are how small units are written.
-        let isLarge =
-            rate
-            < (roles.main.allSatisfy(\.traits.isWhole) && form != .register ? Self.plausibleKw / 10 : Self.plausibleKw)
+        func mean(_ unit: MeterUnit) -> String { Self.mean(rate, in: unit) }
+        // A flag without a unit has meant kWh or kW in every release.
+        let isLarge = roles.main[0].channel.flag != nil || Self.isLargeUnitEvident(rate, of: roles.main, form: form)
         let isSmall = meanVolt.map { $0 < 1_000 && rate * 1_000 / (3 * $0) > Self.plausibleAmp } ?? false
         guard isLarge || isSmall else {
             let units =
