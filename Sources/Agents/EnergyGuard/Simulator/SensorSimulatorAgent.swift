@@ -18,7 +18,7 @@ enum SensorSimulatorAgent: Agent {
         "Floors that report. The replay of a file of readings takes all floors in the file unless this is set.")
     static let interval = Setting.duration(
         .energy, "interval", default: "30s", in: 10...86_400_000,
-        "Time between two readings of one floor.")
+        "Time between two readings of one floor. Unless it is set, the sample building reports every 5 s.")
     static let anomalyRate = Setting.number(
         .energy, "anomaly-rate", default: 0.15, in: 0...1, unit: "of all readings",
         "Share of synthetic readings that contain an anomaly.")
@@ -72,6 +72,7 @@ enum SensorSimulatorAgent: Agent {
             configuration.source = .building
             configuration.floors = []
             configuration.goesOnLive = true
+            if !settings.isGiven(interval.definition) { shared.rules.simulator.intervalMs = SampleSite.liveIntervalMs }
             // Its working hours must match the tariff's bands, which follow the building's clocks.
             shared.rules.simulator.zone = shared.rules.baseline.zone
         }

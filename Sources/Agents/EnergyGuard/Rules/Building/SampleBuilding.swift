@@ -3,7 +3,8 @@ import Wire
 
 /// A made-up office with a main meter, three floors, a sub-meter and solar panels, whose meters agree with each other.
 ///
-/// It reports its past by quarters of an hour, and the present every few seconds. Call ``handle(nowMs:)`` again at ``nextDueMs``.
+/// It reports its past by quarters of an hour, and the present at the interval and the anomaly rate of its settings.
+/// Call ``handle(nowMs:)`` again at ``nextDueMs``.
 package struct SampleBuilding: Sendable {
     private let shape: LoadShape
     private let settings: SimulatorSettings
@@ -11,6 +12,7 @@ package struct SampleBuilding: Sendable {
     private var generator = SplitMix64(seed: 0)
     private var registers: [Int: (drawnKwh: Double, exportedKwh: Double)] = [:]
     private var lastMs: Int64
+    private var liveRounds = 0
 
     /// Continues from the meters' newest readings. Without any, it begins with the month before the previous one, so that the
     /// previous month can be compared too.
@@ -24,28 +26,35 @@ package struct SampleBuilding: Sendable {
     }
 
     /// When the next readings are due, in milliseconds since 1970.
-    package var nextDueMs: Int64 { lastMs + SampleSite.liveIntervalMs }
+    package var nextDueMs: Int64 { lastMs + settings.intervalMs }
 
     /// Returns at most one batch of the readings that are due.
     package mutating func handle(nowMs: Int64) -> [Reading] {
         guard nextDueMs <= nowMs else { return [] }
         let rounds = Int64(max(1, settings.maxBatch / SampleSite.names.count))
         let readings = quarterlyReadings(untilMs: min(nowMs, lastMs + rounds * QuarterEnergy.lengthMs))
-        return readings.isEmpty ? measure(atMs: nowMs) : readings
+        guard readings.isEmpty else { return readings }
+        liveRounds += 1
+        let rate = settings.anomalyRate
+        let isPlanted = liveRounds == SampleSite.firstSurgeRound && rate > 0
+        return measure(atMs: nowMs) { isPlanted && $0 == SampleSite.floors[0] ? 1 : rate }
     }
 
     /// Advances to the last quarter of an hour that begins by `untilMs`, and returns the readings of all quarters on the way.
     package mutating func quarterlyReadings(untilMs: Int64) -> [Reading] {
         let firstMs = ConsumptionPeriod.quarter.start(of: lastMs, zone: .utc) + QuarterEnergy.lengthMs
-        return stride(from: firstMs, through: untilMs, by: Int(QuarterEnergy.lengthMs)).flatMap { measure(atMs: $0) }
+        let rate = min(SampleSite.pastSurgeRate, settings.anomalyRate)
+        return stride(from: firstMs, through: untilMs, by: Int(QuarterEnergy.lengthMs)).flatMap { ms in
+            measure(atMs: ms) { _ in rate }
+        }
     }
 
-    private mutating func measure(atMs ms: Int64) -> [Reading] {
+    private mutating func measure(atMs ms: Int64, surgeRate: (_ floor: Int) -> Double) -> [Reading] {
         let hours = Double(ms - lastMs) / 3_600_000
         (lastMs, generator) = (ms, SplitMix64(seed: UInt64(truncatingIfNeeded: ms)))
         let share = shape.share(atMs: ms)
         var loadsKw = zip(SampleSite.floors, settings.floorFactors).map { floor, factor in
-            (floor: floor, kw: noisy(settings.fullLoadKw * factor * share) + surgeKw())
+            (floor: floor, kw: noisy(settings.fullLoadKw * factor * share) + surgeKw(rate: surgeRate(floor)))
         }
         let solarKw = noisy(solarKw(atMs: ms))
         // Lifts and stairwells have no meter of their own.
@@ -83,8 +92,8 @@ package struct SampleBuilding: Sendable {
     }
 
     /// Now and then a floor draws more than its limit, so that there are alerts to see.
-    private mutating func surgeKw() -> Double {
-        Double.random(in: 0..<1, using: &generator) < SampleSite.surgeRate ? 1.5 * settings.fullLoadKw : 0
+    private mutating func surgeKw(rate: Double) -> Double {
+        Double.random(in: 0..<1, using: &generator) < rate ? 1.5 * settings.fullLoadKw : 0
     }
 
     private mutating func noisy(_ kw: Double) -> Double {
@@ -99,8 +108,12 @@ package enum SampleSite {
     fileprivate static let main = 100
     fileprivate static let solar = 101
     fileprivate static let solarPeakKw = 28.0
-    fileprivate static let surgeRate = 0.002
-    fileprivate static let liveIntervalMs: Int64 = 5_000
+    /// A surge of the past lasts a quarter of an hour, so these are rare.
+    fileprivate static let pastSurgeRate = 0.002
+    /// This round of live readings always has a surge, so that the first alert comes soon.
+    fileprivate static let firstSurgeRound = 2
+    /// The time between live readings, unless a setting gives another.
+    package static let liveIntervalMs: Int64 = 5_000
 
     /// The name of every meter.
     package static let names: [(floor: Int, name: String)] = [
