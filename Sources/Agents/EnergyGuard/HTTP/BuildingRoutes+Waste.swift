@@ -22,9 +22,10 @@ extension BuildingRoutes {
 
     private func listWaste(_ call: Call) async throws -> Response {
         let range = try range(call).current
-        let floors = try await part(call).visits.sorted { $0.depth < $1.depth }.compactMap(\.node.floor)
+        let part = try await part(call)
+        let floors = part.visits.sorted { $0.depth < $1.depth }.compactMap(\.node.floor)
         let metersMax = Int(Self.wasteMeterDaysMax * CivilTime.dayMs / (Int64(range.count) + BaseLoadWatch.memoryMs))
-        let found = try await energy.waste(floors: Array(floors.prefix(metersMax)), in: range)
+        let found = try await energy.waste(floors: Set(floors.prefix(metersMax)), of: part, in: range)
         let items = try await energy.priced(Array(found.prefix(energy.settings.listMax)))
         let list = WasteList(count: found.count, items: items, unexamined: Array(floors.dropFirst(metersMax)))
         return .json(try JSONDocument.encode(list))

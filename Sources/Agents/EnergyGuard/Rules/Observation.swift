@@ -24,6 +24,12 @@ package struct Observation: Equatable, Sendable {
     /// Whether the calendar marked its day when it was evaluated. Holidays are not learned.
     package var isHoliday = false
 
+    /// Whether the meter's register of export shows that a generator is behind it.
+    fileprivate(set) var hasExported = false
+
+    /// A new meter may show a few kWh of export from its calibration.
+    private static let exportedKwhMin = 10.0
+
     /// Differences of decimal numbers are rounded to a microwatt-hour: the rest is noise, and would be half of what is stored.
     private static let partsOfKwh = 1e9
 
@@ -33,6 +39,7 @@ package struct Observation: Equatable, Sendable {
         self.usedKwh = rounded(usedKwh, Self.partsOfKwh)
         timestampMs = atMs
         kw = reading.kw
+        hasExported = reading.exportedKwh ?? 0 >= Self.exportedKwhMin
         amp = reading.amp
         volt = reading.volt
         dkwh = step.map { step in
@@ -78,11 +85,12 @@ package struct ObservationList: Equatable, Sendable, Codable {
     }
 
     private enum CodingKeys: String, CodingKey {
-        case series, holidays
+        case series, holidays, exports
     }
 
     /// Writes six series: time in ms since 1970, kW, A, V, kWh since the one before, and kWh used. NaN is unknown.
-    /// `holidays` lists the positions of observations on holidays; release 0.1.0 ignores it, and learns them.
+    /// `holidays` lists the positions of observations on holidays; release 0.1.0 ignores it, and learns them. Likewise
+    /// `exports` lists those with ``Observation/hasExported``, which releases before 0.6.0 ignore.
     package func encode(to encoder: any Encoder) throws {
         let series: [[Double]] = [
             observations.map { Double($0.timestampMs) }, observations.map { $0.kw ?? .nan },
@@ -93,12 +101,15 @@ package struct ObservationList: Equatable, Sendable, Codable {
         try container.encode(PackedSeries(series), forKey: .series)
         let holidays = observations.indices.filter { observations[$0].isHoliday }
         if !holidays.isEmpty { try container.encode(holidays, forKey: .holidays) }
+        let exports = observations.indices.filter { observations[$0].hasExported }
+        if !exports.isEmpty { try container.encode(exports, forKey: .exports) }
     }
 
     /// Reads them; what is no observation is refused.
     package init(from decoder: any Decoder) throws {
         let container = try? decoder.container(keyedBy: CodingKeys.self)
         let holidays = Set(try container?.decodeIfPresent([Int].self, forKey: .holidays) ?? [])
+        let exports = Set(try container?.decodeIfPresent([Int].self, forKey: .exports) ?? [])
         observations = try Self.rows(from: decoder).enumerated().map { position, numbers in
             guard var observation = Observation(numbers) else {
                 throw DecodingError.dataCorrupted(
@@ -107,6 +118,7 @@ package struct ObservationList: Equatable, Sendable, Codable {
                         debugDescription: "expected \(Observation.numberCount) numbers of each observation"))
             }
             observation.isHoliday = holidays.contains(position)
+            observation.hasExported = exports.contains(position)
             return observation
         }
     }

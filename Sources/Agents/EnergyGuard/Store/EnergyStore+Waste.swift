@@ -14,18 +14,24 @@ extension EnergyStore {
     typealias FloorWaste = (floor: Int, waste: Waste)
 
     /// Finds the waste that overlaps a range in stored consumption, so it follows imports and corrections. The largest comes first.
-    func waste(floors: [Int], in range: Range<Int64>) async throws -> [FloorWaste] {
+    func waste(floors: Set<Int>, of part: BuildingPart, in range: Range<Int64>) async throws -> [FloorWaste] {
         let holidays = try calendar(from: await documents.value(at: EnergyKeys.calendar)?.value)
         // The waste of the last evening is noticed on the next morning.
         let read = range.lowerBound - BaseLoadWatch.memoryMs..<range.upperBound + CivilTime.dayMs
         var found: [FloorWaste] = []
-        for floor in floors {
+        let zone = settings.rules.baseline.zone
+        var consumed = ConsumedEnergy(in: read, zone: zone)
+        for visit in part.visits.reversed() {
             try Task.checkCancellation()
-            let drawn = try await quarters(floor: floor, in: read).drawn
-            found += BaseLoadWatch.findings(in: drawn, calendar: holidays, zone: settings.rules.baseline.zone)
+            guard let floor = visit.node.floor, floors.contains(floor) else {
+                _ = consumed.add(visit, quarters: nil)
+                continue
+            }
+            let used = consumed.add(visit, quarters: try await quarters(floor: floor, in: read))
+            found += BaseLoadWatch.findings(in: used, calendar: holidays, zone: zone)
                 .filter { $0.range.overlaps(range) }.map { (floor, $0) }
         }
-        return found.sorted { $0.waste.kwh > $1.waste.kwh }
+        return found.sorted { ($0.waste.kwh, $1.floor) > ($1.waste.kwh, $0.floor) }
     }
 
     /// Prices findings by the stored tariffs. An unreadable tariff leaves the cost unknown, so that it holds up no alert.

@@ -83,10 +83,9 @@ package struct BuildingReport: Sendable {
         let below = sums.removeValue(forKey: visit.depth + 1)
         var own = below ?? Sum()
         if let floor = visit.node.floor {
-            let (drawn, exported) =
-                visit.isReversed ? (quarters.exported, quarters.drawn) : (quarters.drawn, quarters.exported)
-            own.current = LoadProfile(floor: floor, drawn: drawn, exported: exported, in: range.current)
-            own.previous = LoadProfile(floor: floor, drawn: drawn, exported: exported, in: range.previous)
+            let exported = visit.isReversed ? quarters.drawn : quarters.exported
+            own.current = LoadProfile(floor: floor, quarters, isReversed: visit.isReversed, in: range.current)
+            own.previous = LoadProfile(floor: floor, quarters, isReversed: visit.isReversed, in: range.previous)
             own.generates = own.generates || exported.contains { $0.kwh > 0 }
             if visit.isReversed
                 || below == nil && visit.isBehindMeter && (own.current.isOfGenerator || own.previous.isOfGenerator)

@@ -49,6 +49,12 @@ package struct LoadProfile: Equatable, Sendable {
         serviceStartMs = .min
     }
 
+    /// See ``MeterTree/Entry/isReversed``.
+    init(floor: Int, _ quarters: MeterQuarters, isReversed: Bool, in range: Range<Int64>) {
+        let (drawn, exported) = isReversed ? (quarters.exported, quarters.drawn) : (quarters.drawn, quarters.exported)
+        self.init(floor: floor, drawn: drawn, exported: exported, in: range)
+    }
+
     /// A meter's profile as a term of a sum, which lacks nothing for the time before the meter's first data.
     func inService(fromMs: Int64?, in range: Range<Int64>) -> LoadProfile {
         guard let fromMs else { return self }
@@ -97,6 +103,15 @@ package struct LoadProfile: Equatable, Sendable {
             return exported.within(quarter).first?.isPartial == false && !output.drawn.within(quarter).isEmpty
         }
         return retained
+    }
+
+    /// Returns drawn plus self-consumed energy; nil if the export is not measured, or shows a generator that has no meter.
+    func consumption(with output: LoadProfile) -> [QuarterEnergy]? {
+        let retained = retained(of: output).drawn
+        // Single quarters fall below zero when the meters' clocks differ.
+        let unexplainedKwh = retained.reduce(0) { $0 + max(0, -$1.kwh) }
+        let explainedKwh = retained.reduce(0) { $0 + max(0, $1.kwh) }
+        return !drawn.isEmpty && 20 * unexplainedKwh < explainedKwh ? drawn.adding(retained) : nil
     }
 
     /// Sums up a range. Completeness is judged up to `dueMs`, after which readings may still be on their way.

@@ -52,6 +52,7 @@ package struct LearnedSeries: Equatable, Sendable {
         let atMs = observation.timestampMs
         recent = recent.suffix(Self.evidenceMax - 1) + [Alert.Evidence(timestampMs: atMs, value: mean)]
         baseLoad.learn(mean, atMs: atMs, isHoliday: observation.isHoliday, zone: zone)
+        if mean < 0 || observation.hasExported { baseLoad.recordExport() }
         guard !observation.isHoliday else {
             (episode, finding, idleFinding) = (AnomalyEpisode(), nil, nil)
             return

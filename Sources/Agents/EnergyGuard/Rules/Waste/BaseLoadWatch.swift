@@ -4,6 +4,10 @@ import Wire
 package struct BaseLoadWatch: Equatable, Codable, Sendable {
     /// How much of the past a finding can depend on.
     package static let memoryMs = (BaseLoadTrend.weeksMax + 1) * 7 * CivilTime.dayMs
+    /// Hourly readings suffice; the extra minute allows for jitter.
+    static let resolvingGapMs = HourlyLoads.hourMs + 60_000
+    /// Solar panels may export nothing for a whole winter.
+    private static let exportMemoryHours: Int64 = 240 * 24
     /// A load that has lasted this many days is the new base load.
     private static let episodeDaysMax: Int64 = 21
     /// An episode ends after this many hours without evidence.
@@ -20,6 +24,8 @@ package struct BaseLoadWatch: Equatable, Codable, Sendable {
     private var hour: Int64?
     private var sum = 0.0
     private var count = 0.0
+    /// The last local hour in which the meter showed export. Releases before 0.6.0 neither write nor read it.
+    private var exportHour: Int64?
 
     /// The waste that is going on.
     var waste: Waste? { episode?.waste ?? drift }
@@ -28,7 +34,7 @@ package struct BaseLoadWatch: Equatable, Codable, Sendable {
     package static func findings(in quarters: [QuarterEnergy], calendar: HolidayCalendar, zone: CivilZone) -> [Waste] {
         var watch = BaseLoadWatch()
         var found: [Waste] = []
-        for quarter in quarters where quarter.isResolved(byGapMs: HourlyLoads.hourMs + 60_000) {
+        for quarter in quarters where quarter.isResolved(byGapMs: resolvingGapMs) {
             let (before, atMs) = (watch.waste, quarter.startMs)
             let kw = quarter.kwh * Double(HourlyLoads.hourMs / QuarterEnergy.lengthMs)
             watch.learn(kw, atMs: atMs, isHoliday: calendar.isHoliday(atMs: atMs, zone: zone), zone: zone)
@@ -41,9 +47,9 @@ package struct BaseLoadWatch: Equatable, Codable, Sendable {
     mutating func learn(_ kw: Double, atMs: Int64, isHoliday: Bool, zone: CivilZone) {
         let now = HourlyLoads.hour(atMs: atMs, zone: zone)
         if let hour, now > hour {
-            loads.insert(sum / count, hour: hour)
+            insert(sum / count, hour: hour)
             // This bridges the hour that clocks skip, and serves meters that report every two hours.
-            if now == hour + 2 { loads.insert(sum / count, hour: hour + 1) }
+            if now == hour + 2 { insert(sum / count, hour: hour + 1) }
             (sum, count) = (0, 0)
             if now / 24 != hour / 24 { drift = nil }
             if let episode, now - episode.endHour > Self.silentHoursMax { endEpisode(before: hour / 24 + 1) }
@@ -56,7 +62,15 @@ package struct BaseLoadWatch: Equatable, Codable, Sendable {
     /// Lets a power from before the first one stand for its hour.
     mutating func learn(past kw: Double, atMs: Int64, zone: CivilZone) {
         let past = HourlyLoads.hour(atMs: atMs, zone: zone)
-        if let hour, past < hour { loads.insert(kw, hour: past) }
+        if let hour, past < hour { insert(kw, hour: past) }
+    }
+
+    /// From now on only dark hours count, because clouds change what this meter draws by day.
+    mutating func recordExport() { exportHour = hour }
+
+    private mutating func insert(_ kw: Double, hour: Int64) {
+        if let exportHour, hour < exportHour + Self.exportMemoryHours, !OffHours.isDark(hour: hour) { return }
+        loads.insert(kw, hour: hour)
     }
 
     private mutating func evaluate(hour: Int64, zone: CivilZone) {

@@ -21,6 +21,9 @@ struct OffHours {
     /// A higher load is waste.
     let limitKw: Double
 
+    /// Whether solar panels make next to nothing in a local hour. The hour after a night is among them, and has that night judged.
+    static func isDark(hour: Int64) -> Bool { !(night.upperBound + 1..<22).contains(hour % 24) }
+
     /// The first hours of a day; nil while too little is known.
     init?(nightOf day: Int64, in loads: HourlyLoads) {
         // Both are indexed by age in days.
