@@ -1,4 +1,5 @@
 package import Telemetry
+package import Wire
 
 /// What an application adds to a gateway. Everything is optional.
 package struct GatewayExtension: Sendable {
@@ -16,6 +17,8 @@ package struct GatewayExtension: Sendable {
     package var imageOrigins: [String] = []
     /// Its keys whose values are computed when they are read.
     package var computedKeys: (any ComputedKeys)?
+    /// By topic, a function that returns a published record with the key that its value requires. A retry must get the same result.
+    package var recordKeys: [String: @Sendable (Record) -> Record] = [:]
     /// Appends its metrics to `/metrics`.
     package var metrics: (@Sendable (inout PrometheusText) -> Void)?
     /// Returns its present problem for `/health`, without asking the cluster.

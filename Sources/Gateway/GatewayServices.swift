@@ -10,6 +10,8 @@ final class GatewayServices: Sendable {
     let extensions: [GatewayExtension]
     /// The keys that applications compute.
     let computedKeys: [any ComputedKeys]
+    /// See ``GatewayExtension/recordKeys``.
+    let recordKeys: [String: @Sendable (Record) -> Record]
     let health: HealthMonitor
     /// The view behind `/cluster` and `/metrics`. Concurrent requests share it, so a gateway surveys the cluster once at a time.
     let clusterView: SharedAnswer<ClusterAnswers>
@@ -45,6 +47,7 @@ final class GatewayServices: Sendable {
         self.context = context
         self.extensions = extensions
         computedKeys = extensions.compactMap(\.computedKeys)
+        recordKeys = extensions.reduce(into: [:]) { $0.merge($1.recordKeys) { first, _ in first } }
         self.monotonicMs = monotonicMs
         topicStreams = ClientSlots(
             "followed partitions", capacity: limits.topicStreamPartitionsMax, clientPercent: limits.clientSharePercent

@@ -48,6 +48,7 @@ package enum EnergyGuardApplication: Application {
         addition.routes += BaselineRoutes(energy: energy).routes
         addition.routes += CalendarRoutes(energy: energy).routes
         addition.streams = [stream]
+        addition.recordKeys[EnergyTopics.readings] = ReadingKey.applied
         let migration = BatchMigration(cluster: gateway.client, logger: gateway.logger)
         addition.computedKeys = EnergyComputedKeys(energy: energy, migration: migration)
         addition.background = [{ await migration.run() }]

@@ -15,6 +15,7 @@ extension Detector {
                 "detector_overtaken_total", counted.overtaken,
                 "Restarts of a partition after another writer changed one of its floors."
             ),
+            ("detector_forwarded_readings_total", counted.forwarded, "Readings that lacked their floor's key."),
             ("detector_learned_readings_total", counted.learned, "Readings that baselines have learned."),
             ("detector_replayed_readings_total", counted.replayed, "Readings read again to take a partition over."),
         ]

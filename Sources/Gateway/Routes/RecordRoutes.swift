@@ -52,8 +52,9 @@ struct RecordRoutes {
     private func append(_ records: [Record], to topic: String, _ call: Call) async throws -> PublishOutcome {
         let client = services.client
         let (attempts, trace) = (services.firstAttempts, call.record.trace.context)
-        let records =
+        var records =
             trace.isSampled && records.count <= Self.tracedRecordsMax ? records.map { $0.traced(trace) } : records
+        if let withKey = services.recordKeys[topic] { records = records.map(withKey) }
         switch (call.attempt, call.idempotencyNumber) {
         case (nil, nil): return await client.publishEach(toExisting: topic, records)
         case (nil, let number?):

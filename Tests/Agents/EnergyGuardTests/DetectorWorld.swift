@@ -36,15 +36,22 @@ struct DetectorWorld {
 
     init(seed: UInt64 = 1) { random = SplitMix64(seed: seed) }
 
-    mutating func publish(_ readings: [Reading], receivedMs: Int64? = nil, importRevision: String? = nil) {
+    mutating func publish(
+        _ readings: [Reading], receivedMs: Int64? = nil, importRevision: String? = nil,
+        key: (Int) -> [UInt8]? = ReadingKey.of
+    ) {
         let headers = importRevision.map(EnergyTopics.headers(ofImport:)) ?? []
         for reading in readings {
             nowMs = max(nowMs, receivedMs ?? reading.timestampMs)
             let record = Record(
-                key: nil, value: ReadingDocument(reading).encoded(), headers: headers, timestampMs: UInt64(nowMs))
-            log.append(
-                PositionedRecord(position: RecordPosition(partition: 0, offset: UInt64(log.count)), record: record))
+                key: key(reading.piano), value: ReadingDocument(reading).encoded(), headers: headers,
+                timestampMs: UInt64(nowMs))
+            append(record)
         }
+    }
+
+    mutating func append(_ record: Record) {
+        log.append(PositionedRecord(position: RecordPosition(partition: 0, offset: UInt64(log.count)), record: record))
     }
 
     mutating func restore(floor: Int, document: String, baseline: LearnedBaseline?) {
@@ -135,6 +142,9 @@ struct DetectorWorld {
     private mutating func perform(_ output: PartitionDetector.Output) throws -> PartitionDetector.Input? {
         switch output {
         case .fetch(let offset): return .fetched(Array(log[Int(offset)...].prefix(batchMax + 3)))
+        case .forward(let copies):
+            for copy in copies { append(copy) }
+            return .forwarded
         case .load(let floors): return .loaded(rules, try floors.map(stored))
         case .loadBaselines(let requests):
             let found = requests.map { ($0, LearnedBaseline.adding($1.waiting, to: baselines[$0], settings.rules)) }

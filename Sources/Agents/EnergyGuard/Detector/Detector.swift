@@ -43,6 +43,8 @@ package final class Detector: Service, Sendable {
         package var replayed = 0
         /// Implausible register values, and those that end a run of wrong ones.
         package var doubtfulRegisters = 0
+        /// Readings published again under their floor's key.
+        package var forwarded = 0
 
         static func += (sum: inout Self, other: Self) {
             sum = Counters(
@@ -50,7 +52,8 @@ package final class Detector: Service, Sendable {
                 unreadable: sum.unreadable + other.unreadable, alerts: sum.alerts + other.alerts,
                 silenced: sum.silenced + other.silenced, overtaken: sum.overtaken + other.overtaken,
                 learned: sum.learned + other.learned, replayed: sum.replayed + other.replayed,
-                doubtfulRegisters: sum.doubtfulRegisters + other.doubtfulRegisters)
+                doubtfulRegisters: sum.doubtfulRegisters + other.doubtfulRegisters,
+                forwarded: sum.forwarded + other.forwarded)
         }
     }
 

@@ -66,6 +66,9 @@ final class DetectorEffects: Sendable {
                 guard case .refused(.offsetOutOfRange, _) = error else { throw error }
                 return .fetched([])
             }
+        case .forward(let copies):
+            if !isDryRun { try await store.cluster.publish(EnergyTopics.readings, copies) }
+            return .forwarded
         case .load(let floors):
             let inForce = try await rules.read()
             let stored = try await store.storedFloors(floors)

@@ -15,6 +15,8 @@ struct ReceivedReading: Sendable {
     var importRevision: String?
     /// See ``EnergyTopics/simulatedHeader``.
     var isSimulated = false
+    /// See ``EnergyTopics/forwardedHeader``.
+    var isForwarded = false
 
     /// A file tells of the past, except in its last five minutes before the import.
     var raisesAlerts: Bool { importRevision == nil || receivedMs - reading.timestampMs <= 300_000 }
@@ -160,7 +162,7 @@ struct DetectorMemory: Sendable {
         // After an outage thousands of meters return at once. Overloads must not wait until each return is stored.
         let evaluation = engine.handle(
             received.reading, receivedMs: received.receivedMs, isHistory: received.isHistory,
-            raisesAlerts: received.raisesAlerts, defersReturn: !isSmall,
+            raisesAlerts: received.raisesAlerts, defersReturn: !isSmall, mayBeOvertaken: received.isForwarded,
             rules: rules, nowMs: nowMs)
         guard let index = floors.index(forKey: floor) else { preconditionFailure("floor \(floor) was not loaded") }
         floors.values[index].backlog.add(evaluation)

@@ -17,6 +17,7 @@ struct PartitionDetector: Sendable {
         case records([PositionedRecord])
         /// Answers `fetch`; empty if the topic no longer has the offset.
         case fetched([PositionedRecord])
+        case forwarded
         case loaded(BuildingRules, [StoredFloor])
         case loadedBaselines([Int: LearnedBaseline?])
         case stored(floor: Int, version: Ballot)
@@ -31,6 +32,8 @@ struct PartitionDetector: Sendable {
 
     enum Output: Sendable {
         case fetch(offset: UInt64)
+        /// Publish these copies of readings, whose records lack their floor's key.
+        case forward([Record])
         /// Read the rules in force and these floors' documents.
         case load(floors: [Int])
         case loadBaselines([Int: DetectorMemory.BaselineRequest])
@@ -43,6 +46,8 @@ struct PartitionDetector: Sendable {
     /// Readings and silent floors that are evaluated by one reading of the rules.
     private struct Batch {
         var readings: ArraySlice<ReceivedReading> = []
+        /// Copies for the partitions of other readings. They are published before anything is committed.
+        var copies: [Record] = []
         var silentFloors: [Int] = []
         /// The offset after its last record.
         var end: UInt64
@@ -53,6 +58,7 @@ struct PartitionDetector: Sendable {
     private enum Stage {
         case idle
         case fetching
+        case forwarding(Batch)
         /// The batch's floors are loaded when there is room for them in memory.
         case admitting(Batch)
         case loading(Batch)
@@ -130,6 +136,10 @@ struct PartitionDetector: Sendable {
             counters.replayed += lacking.count
             if lacking.isEmpty { end = start }
             stage = lacking.isEmpty ? .idle : .admitting(batch(of: lacking, nowMs: nowMs))
+        case (.forwarded, .forwarding(var batch)):
+            counters.forwarded += batch.copies.count
+            batch.copies = []
+            stage = .admitting(batch)
         case (.loaded(let rules, let floors), .loading(var batch)):
             for stored in floors {
                 memory.load(stored)
@@ -153,7 +163,7 @@ struct PartitionDetector: Sendable {
         case (.tick(let watched), _):
             self.watched = watched
             tick(nowMs: nowMs)
-        case (.fetched, _), (.loaded, _), (.loadedBaselines, _):
+        case (.fetched, _), (.forwarded, _), (.loaded, _), (.loadedBaselines, _):
             preconditionFailure("the shell answered a read that is not in flight")
         }
     }
@@ -163,7 +173,7 @@ struct PartitionDetector: Sendable {
     /// Takes the next step with the current batch. Returns false when that has to wait for an input.
     private mutating func advance(nowMs: Int64) -> Bool {
         switch stage {
-        case .fetching, .loading, .loadingBaselines:
+        case .fetching, .forwarding, .loading, .loadingBaselines:
             return false
         case .idle where isReplaying:
             outputs.append(.fetch(offset: end))
@@ -171,6 +181,9 @@ struct PartitionDetector: Sendable {
         case .idle:
             guard let batch = nextBatch(nowMs: nowMs) else { return false }
             stage = .admitting(batch)
+        case .admitting(let batch) where !batch.copies.isEmpty:
+            outputs.append(.forward(batch.copies))
+            stage = .forwarding(batch)
         case .admitting(let batch):
             return admit(batch)
         case .evaluating(let batch, let rules) where batch.readings.isEmpty:
@@ -203,18 +216,29 @@ struct PartitionDetector: Sendable {
     }
 
     private mutating func batch(of records: [PositionedRecord], nowMs: Int64) -> Batch {
-        let readings = records.compactMap { found in
-            (try? IngestPlan.reading(found.record.value, nowMs: nowMs, limits: settings.rules.reading)).map {
-                ReceivedReading(
-                    reading: $0, receivedMs: Int64(clamping: found.record.timestampMs),
-                    isHistory: found.record.headers.contains { $0.name == EnergyTopics.historyHeader },
-                    offset: found.position.offset,
-                    isArchived: found.record.headers.contains { $0.name == EnergyTopics.archivedHeader },
-                    importRevision: found.importRevision, isSimulated: found.record.isSimulated)
+        var batch = Batch(end: records.last.map { $0.position.offset + 1 } ?? end)
+        for found in records {
+            let record = found.record
+            guard let reading = try? IngestPlan.reading(record.value, nowMs: nowMs, limits: settings.rules.reading)
+            else {
+                counters.unreadable += 1
+                continue
             }
+            guard record.hasKey(ofFloor: reading.piano) else {
+                // A replayed record may have been forwarded before. Without the mark, a second copy counts as a repetition.
+                batch.copies.append(ReadingKey.copy(of: record, reading, isMarked: !isReplaying))
+                continue
+            }
+            batch.readings.append(
+                ReceivedReading(
+                    reading: reading, receivedMs: Int64(clamping: record.timestampMs),
+                    isHistory: record.headers.contains { $0.name == EnergyTopics.historyHeader },
+                    offset: found.position.offset,
+                    isArchived: record.headers.contains { $0.name == EnergyTopics.archivedHeader },
+                    importRevision: found.importRevision, isSimulated: record.isSimulated,
+                    isForwarded: record.headers.contains { $0.name == EnergyTopics.forwardedHeader }))
         }
-        counters.unreadable += records.count - readings.count
-        return Batch(readings: readings[...], end: records.last.map { $0.position.offset + 1 } ?? end)
+        return batch
     }
 
     /// Requests the batch's unknown floors. A memory without room for them is first stored and emptied.

@@ -78,10 +78,11 @@ package struct AlertEngine: Sendable {
     /// Evaluates one reading that was received at `receivedMs`, by the rules in force at `nowMs` (both ms since 1970). The alerts of
     /// `isHistory` are kept, and nobody is notified, unless the floor's readings come as time passes: then its clock is wrong.
     /// With `defersReturn` the end of a `no_data` alert is left to ``handleSilence(floor:rules:nowMs:watchedSinceMs:)``.
-    /// Without `raisesAlerts`, the reading is learned and may end an alert, but begins none.
+    /// Without `raisesAlerts`, the reading is learned and may end an alert, but begins none. With `mayBeOvertaken`, it is no
+    /// repetition even if it was received before the newest one.
     package mutating func handle(
         _ reading: Reading, receivedMs: Int64? = nil, isHistory: Bool = false, raisesAlerts: Bool = true,
-        defersReturn: Bool = false,
+        defersReturn: Bool = false, mayBeOvertaken: Bool = false,
         rules: BuildingRules, nowMs: Int64
     ) -> Evaluation {
         guard reading.problems(nowMs: nowMs, limits: settings.reading).isEmpty else {
@@ -115,7 +116,7 @@ package struct AlertEngine: Sendable {
                         atMs: reading.timestampMs, zone: settings.baseline.zone)
                 }
                 // What was received before the newest reading comes again from the topic.
-                if raisesAlerts, !isHistory, received > state.clock.receivedMs ?? .max {
+                if raisesAlerts, !isHistory, mayBeOvertaken || received > state.clock.receivedMs ?? .max {
                     evaluation.alerts = lateAlerts(
                         of: reading, receivedMs: received, rules: rules, nowMs: nowMs, &state)
                 }

@@ -13,6 +13,10 @@ package enum EnergyTopics {
     static let importHeader = "import"
     /// The header of readings that the simulator has made up.
     static let simulatedHeader = "simulated"
+    /// The header with the key that a producer gave, where a gateway has replaced it by the floor.
+    static let producerKeyHeader = "producer-key"
+    /// The header of a detector's copy of a reading that had another key than its floor.
+    static let forwardedHeader = "forwarded"
     /// Alerts, keyed by floor.
     package static let alerts = "energyguard.alerts"
     /// Records of the readings topic that are no readings, as they came, with the reason in a header.

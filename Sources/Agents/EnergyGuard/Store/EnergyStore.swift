@@ -62,7 +62,7 @@ package final class EnergyStore: Sendable {
         for reading in Self.distinct(readings.sorted { $0.timestampMs < $1.timestampMs }) {
             records.append(
                 Record(
-                    key: Array(String(reading.piano).utf8), value: ReadingDocument(reading).encoded(),
+                    key: ReadingKey.of(floor: reading.piano), value: ReadingDocument(reading).encoded(),
                     headers: !isReplay && nowMs - reading.timestampMs > settings.historyAgeMs ? history + marks : marks,
                     timestampMs: UInt64(clamping: nowMs)))
         }
