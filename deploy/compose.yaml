@@ -1,5 +1,7 @@
-# Three nodes and a gateway on one machine, to try the image of deploy/Dockerfile:
-#     openssl rand -hex 32 > secret && ADMIN_PASS='12 characters or more' docker compose -f deploy/compose.yaml up
+# Three nodes, a gateway and both applications on one machine, to try the image of deploy/Dockerfile:
+#     openssl rand -hex 32 > secret && ADMIN_PASS='12 characters or more' docker compose -f deploy/compose.yaml \
+#         --profile fleet --profile energy up
+# The profiles start DroneDispatch and EnergyGuard with simulated drones and meters. Without them only the cluster runs.
 # The containers' own network is safe, so they go without TLS. For several hosts see docs/operations.
 x-node: &node
   image: stormo
@@ -32,6 +34,30 @@ services:
       <<: *settings
       ADMIN_PASS: ${ADMIN_PASS:?choose a password of 12 characters or more for admin}
     ports: ["127.0.0.1:8080:8080"]
+  dispatcher:
+    <<: *node
+    command: agent dispatcher --name dispatcher
+    profiles: [fleet]
+  drone-sim:
+    <<: *node
+    command: agent drone-sim --name drone-sim
+    profiles: [fleet]
+  order-gen:
+    <<: *node
+    command: agent order-gen --name order-gen --at-once 10
+    profiles: [fleet]
+  ingestor:
+    <<: *node
+    command: agent ingestor --name ingestor
+    profiles: [energy]
+  detector:
+    <<: *node
+    command: agent detector --name detector
+    profiles: [energy]
+  sensor-sim:
+    <<: *node
+    command: agent sensor-sim --name sensor-sim
+    profiles: [energy]
 
 volumes:
   node-1:
