@@ -2,22 +2,20 @@ import Wire
 
 /// The bounds within which a `manage` grant creates and changes topics.
 package struct ManagedTopicLimits: Sendable, Hashable {
-    /// The partitions of all topics that one account manages.
+    /// The partitions of all topics that one account manages. ``PartitionQuota`` enforces it.
     package var partitionsMax = 256
     /// The longest retention, in milliseconds.
     package var retentionMsMax: UInt64 = 30 * 86_400_000
 
+    /// How long a gateway that dies while it changes a topic blocks the account's other changes, in milliseconds.
+    static let leaseMs: UInt64 = 15_000
+    /// How long a request waits for the account's lock, in milliseconds. A proxy must not give up first.
+    static let lockWaitMs: UInt64 = 8_000
+
     /// Throws 403 for a setting that grows beyond its bound. A value that an administrator has set higher may stay or fall.
     func check(
-        _ wanted: TopicConfiguration, replacing present: TopicConfiguration?, besides others: [TopicConfiguration],
-        replicasMax: UInt16
+        _ wanted: TopicConfiguration, replacing present: TopicConfiguration?, replicasMax: UInt16
     ) throws(Problem) {
-        let total = others.reduce(Int(wanted.partitions)) { $0 + Int($1.partitions) }
-        if wanted.partitions > present?.partitions ?? 0, total > partitionsMax {
-            throw .forbidden(
-                "the topics of this token would have \(total) partitions, and gateway.manage-partitions-max is \(partitionsMax)"
-            )
-        }
         if Self.keptMs(wanted) > max(retentionMsMax, present.map(Self.keptMs) ?? 0) {
             throw .forbidden(
                 "gateway.manage-retention-max permits a retention_ms of 1 to \(retentionMsMax), and no compaction")

@@ -31,7 +31,7 @@ struct LockRoutes {
 
     private func acquire(_ call: Call) async throws -> Response {
         let body = try call.fields()
-        let (name, owner) = (body["name"].text, body["owner"].text)
+        let (name, owner) = (try Self.name(body), body["owner"].text)
         let (ttlMs, waitMs) = (Self.leaseMs(body) ?? LeaseTerms.defaultMs, body.given("wait_ms")?.whole ?? 0)
         if services.audit != nil, name == AuditTrail.lock {
             throw Problem.forbidden("\(name) is the lock under which gateways write the audit topic")
@@ -65,7 +65,7 @@ struct LockRoutes {
 
     private func renew(_ call: Call) async throws -> Response {
         let body = try call.fields()
-        let (name, token) = (body["name"].text, Self.token(body))
+        let (name, token) = (try Self.name(body), Self.token(body))
         let term = try await terms.term(of: name, token: token)
         let ttlMs = Self.leaseMs(body) ?? term?.ttlMs ?? LeaseTerms.defaultMs
         let answer = try await client.renew(name, token: token, ttlMs: ttlMs)
@@ -78,10 +78,17 @@ struct LockRoutes {
 
     private func release(_ call: Call) async throws -> Response {
         let body = try call.fields()
-        let (name, token) = (body["name"].text, Self.token(body))
+        let (name, token) = (try Self.name(body), Self.token(body))
         let answer = try await client.release(name, token: token)
         guard answer.applied else { throw Self.lost(answer, name) }
         return Self.granted(token)
+    }
+
+    /// Throws 403 for the lock of a ``PartitionQuota``.
+    private static func name(_ body: BodyValue) throws(Problem) -> String {
+        let name = body["name"].text
+        guard name.utf8.starts(with: PartitionQuota.lockPrefix.utf8) else { return name }
+        throw .forbidden("\(name) is the lock under which gateways count an account's partitions")
     }
 
     /// The length of the lease in ms; nil if the request gives none.

@@ -77,8 +77,11 @@ struct QueueRoutes {
             // The client would create a shared topic, which over HTTP only an administrator may do.
             throw TopicRoutes.unknown(configuration.topic)
         }
-        let isNew = try await services.client.createQueue(name, topic: configuration.topic, from: start) {
-            Self.apply(body, to: &$0)
+        let quota = PartitionQuota(of: call.identity, in: services.context)
+        let isNew = try await quota.admitIfMissing(configuration.topic, partitions: TopicConfiguration().partitions) {
+            try await services.client.createQueue(name, topic: configuration.topic, from: start) {
+                Self.apply(body, to: &$0)
+            }
         }
         var response = try await describe(call)
         if isNew { (response.status, response.headers[.location]) = (.created, "/queues/\(name)") }

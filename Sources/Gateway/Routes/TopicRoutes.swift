@@ -82,18 +82,18 @@ struct TopicRoutes {
         if quota != nil || !Self.suitsAuditTopic(wanted, replacing: present?.configuration) {
             try services.context.refuseWrite(toTopic: name)
         }
-        if let quota {
-            let others = try await services.client.topics(after: "", limit: quota.partitionsMax) {
-                $0 != name && call.identity.may(.manage, .topic, $0)
-            }
-            try quota.check(
-                wanted, replacing: present?.configuration, besides: others.map(\.configuration),
-                replicasMax: TopicConfiguration().replicated(asIn: services.client.cluster).replicationFactor)
-        }
-        if let present {
-            guard wanted != present.configuration else { return document(present) }
+        try quota?.check(
+            wanted, replacing: present?.configuration,
+            replicasMax: TopicConfiguration().replicated(asIn: services.client.cluster).replicationFactor)
+        if let present, wanted == present.configuration { return document(present) }
+        let partitions = PartitionQuota(of: call.identity, in: services.context)
+        return try await partitions.admit(name, partitions: wanted.partitions) {
+            guard present != nil else { return try await create(name, wanted) }
             return document(try await services.client.alterTopic(name, wanted))
         }
+    }
+
+    private func create(_ name: String, _ wanted: TopicConfiguration) async throws -> Response {
         guard let made = try await services.client.topic(name, creating: wanted) else { throw Self.unknown(name) }
         guard made.configuration == wanted else {
             // Somebody else was faster, and wanted it otherwise.

@@ -281,6 +281,17 @@ def test_an_abandoned_poll_takes_no_message(cluster, sqs, name):
     assert receive(sqs, url)[0]["Attributes"]["ApproximateReceiveCount"] == "1"
 
 
+def test_a_queue_needs_room_among_the_partitions_that_its_creator_manages(cluster, name):
+    grants = [f"manage:topic:sqs.{name}*", f"write:topic:sqs.{name}*", f"write:queue:{name}*"]
+    team = cluster.connect(cluster.create_key(name, *(word for grant in grants for word in ("--allow", grant))))
+    cluster.command("topic", "create", f"sqs.{name}", "--partitions", "254", "--replication-factor", "1")
+    for _ in range(2):
+        with concurrent.futures.ThreadPoolExecutor(3) as pool:
+            errors = pool.map(lambda number: error(team.create_queue, QueueName=f"{name}-{number}"), range(3))
+        assert sorted(errors, key=bool) == [None, "AccessDenied", "AccessDenied"]
+    cluster.command("topic", "delete", f"sqs.{name}")
+
+
 def test_a_key_has_the_rights_of_its_token(cluster, sqs, name):
     url, other = create(sqs, name), create(sqs, f"{name}-other")
     send, manage = ["--allow", f"write:topic:sqs.{name}"], ["--allow", f"write:queue:{name}"]

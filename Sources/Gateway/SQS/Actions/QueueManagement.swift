@@ -35,7 +35,10 @@ struct QueueManagement: Sendable {
         var topic = TopicConfiguration()
         topic.partitions = UInt32(request.service.context.configuration.sqsPartitions)
         topic.retentionMs = given.retentionMs ?? GivenAttributes.defaultRetentionMs
-        let queue = try await client.ensureQueue(name, configuration, owning: topic).queue
+        let quota = PartitionQuota(of: request.call.identity, in: request.service.context)
+        let queue = try await quota.admitIfMissing(configuration.topic, partitions: topic.partitions) {
+            try await client.ensureQueue(name, configuration, owning: topic).queue
+        }
         let retentionMs = given.retentionMs == nil ? nil : try await client.retentionMs(ofQueue: name)
         if let attribute = given.difference(from: queue.configuration, retentionMs: retentionMs) {
             throw SQSError(.queueNameExists, "the queue \(name) exists with another value of \(attribute.rawValue)")
