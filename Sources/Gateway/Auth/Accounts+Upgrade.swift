@@ -13,12 +13,17 @@ extension Accounts {
         "grants to publish, view or manage", feature: .fifthRelease, roles: [.gateway])
     private static let overlapsFormat = StoredFormat("overlaps of tokens", feature: .fifthRelease, roles: [.gateway])
 
+    /// Gateways before 0.6.0 accept only a token's newest overlap, and their commands erase the others.
+    private static let severalOverlapsFormat = StoredFormat(
+        "several overlaps of one token", feature: .sixthRelease, roles: [.gateway])
+
     /// The formats of later releases that the document uses.
     private var formats: Set<StoredFormat> {
         let grants = users.compactMap(\.grants) + tokens.compactMap(\.identity.grants)
         var formats: Set<StoredFormat> = grants.isEmpty ? [] : [Self.grantsFormat]
         if grants.contains(where: { $0.all.contains { $0.verb.kinds != nil } }) { formats.insert(Self.verbsFormat) }
-        if tokens.contains(where: { $0.previous != nil }) { formats.insert(Self.overlapsFormat) }
+        if tokens.contains(where: { !$0.previous.isEmpty }) { formats.insert(Self.overlapsFormat) }
+        if tokens.contains(where: { $0.previous.count > 1 }) { formats.insert(Self.severalOverlapsFormat) }
         return formats
     }
 

@@ -18,13 +18,16 @@ package struct Accounts: Sendable, Hashable {
         fileprivate(set) var digest: [UInt8]
         /// Nil for a token that cannot use SQS.
         package fileprivate(set) var accessKey: AccessKey?
-        /// The secrets from before the last rotation, if that had an overlap.
-        package fileprivate(set) var previous: PreviousSecret?
+        /// The secrets from before the rotations that had an overlap, newest first. A rotation drops those that have ended.
+        package fileprivate(set) var previous: [PreviousSecret] = []
 
         package var name: String { identity.name }
 
         /// Whether it has ended.
         package func isExpired(nowMs: UInt64) -> Bool { expiresMs.map { $0 <= nowMs } ?? false }
+
+        /// The previous secrets that are still valid.
+        package func overlaps(nowMs: UInt64) -> [PreviousSecret] { previous.filter { nowMs < $0.untilMs } }
     }
 
     /// A token's text and access key that stay valid for a while after a rotation.
@@ -39,7 +42,8 @@ package struct Accounts: Sendable, Hashable {
     struct Match {
         /// In ``tokens``.
         let index: Int
-        let isPrevious: Bool
+        /// In the token's `previous`; nil for its present secret.
+        let previous: Int?
     }
 
     /// People, by name.
@@ -60,6 +64,8 @@ package struct Accounts: Sendable, Hashable {
     package static let overlapMsRange: ClosedRange<UInt64> = 0...30 * 86_400_000
     /// Enough for a deployment.
     package static let overlapMsDefault: UInt64 = 3_600_000
+    /// The previous secrets of one token that can be valid at once.
+    static let overlapsMax = 8
 
     private static let tokenPrefix = "stormo_"
     private static let version = 1
@@ -84,10 +90,13 @@ package struct Accounts: Sendable, Hashable {
 
     private func match(nowMs: UInt64, where fits: ([UInt8], AccessKey?) -> Bool) -> Match? {
         if let index = tokens.firstIndex(where: { fits($0.digest, $0.accessKey) }) {
-            return tokens[index].isExpired(nowMs: nowMs) ? nil : Match(index: index, isPrevious: false)
+            return tokens[index].isExpired(nowMs: nowMs) ? nil : Match(index: index, previous: nil)
         }
-        return tokens.firstIndex { $0.previous.map { nowMs < $0.untilMs && fits($0.digest, $0.accessKey) } ?? false }
-            .map { Match(index: $0, isPrevious: true) }
+        for (index, token) in tokens.enumerated() {
+            let previous = token.previous.firstIndex { nowMs < $0.untilMs && fits($0.digest, $0.accessKey) }
+            if let previous { return Match(index: index, previous: previous) }
+        }
+        return nil
     }
 
     /// Whom a token stands for; nil for one that is unknown or has ended.
@@ -132,7 +141,7 @@ extension Accounts {
         let index = try index(ofUser: name)
         users[index] = GatewayUser(
             name: name, role: users[index].role, grants: users[index].grants,
-            password: try Self.hash(password, of: name), sinceMs: nowMs)
+            password: try Self.hash(password, of: name), sinceMs: users[index].nextSinceMs(nowMs: nowMs))
     }
 
     /// Sets a user's role, which replaces any grants. Running sessions follow.
@@ -189,7 +198,7 @@ extension Accounts {
     }
 
     /// Gives a token a new text and access key, and returns them. The present ones stay valid for `overlapMs`, but not beyond their
-    /// expiry, and those of an earlier rotation end at once. The token's lifetime starts again.
+    /// expiry. Earlier overlaps keep their ends, unless `overlapMs` is 0, which ends them all. The token's lifetime starts again.
     package mutating func rotateToken(
         _ name: String, overlapMs: UInt64, nowMs: UInt64
     ) throws(AccountError) -> (text: String, token: Token) {
@@ -200,8 +209,11 @@ extension Accounts {
         token.expiresMs = old.expiresMs.map { token.createdMs + $0 - min($0, old.createdMs) }
         (token.digest, token.accessKey) = (Self.digest(text), old.accessKey.map { _ in .random() })
         let untilMs = min(nowMs + overlapMs, old.expiresMs ?? .max)
-        token.previous =
-            untilMs > nowMs ? PreviousSecret(digest: old.digest, accessKey: old.accessKey, untilMs: untilMs) : nil
+        token.previous = overlapMs == 0 ? [] : old.overlaps(nowMs: nowMs)
+        if untilMs > nowMs {
+            guard token.previous.count < Self.overlapsMax else { throw .tooManyOverlaps(name) }
+            token.previous.insert(PreviousSecret(digest: old.digest, accessKey: old.accessKey, untilMs: untilMs), at: 0)
+        }
         tokens[index] = token
         return (text, token)
     }
@@ -279,6 +291,7 @@ package enum AccountError: Error, Sendable, Hashable, CustomStringConvertible {
     case weakPassword(String)
     case tooMany(String)
     case tooManyGrants(Int)
+    case tooManyOverlaps(String)
     /// The document would not fit into one value.
     case tooLarge
     /// Grants were to be added to or removed from an account that has a role.
@@ -300,6 +313,8 @@ package enum AccountError: Error, Sendable, Hashable, CustomStringConvertible {
         case .tooMany(let what): "there are \(Accounts.entriesMax) \(what) already, the most there may be"
         case .tooManyGrants(let count):
             "that makes \(count) grants, expected at most \(Grants.countMax): use a prefix, as in write:key:billing/*"
+        case .tooManyOverlaps(let name):
+            "'\(name)' has \(Accounts.overlapsMax) old texts that are still valid: wait until one ends, or end them all with an overlap of 0"
         case .tooLarge:
             "all users, tokens and grants together would exceed \(WireLimits.valueBytesMax) bytes: remove some, or use prefixes"
         case .hasRole(let identity):
@@ -336,8 +351,15 @@ extension Accounts {
                 Token(
                     identity: Identity(name: name, role: role, grants: Self.grants(of: token, role)),
                     createdMs: created, expiresMs: token["expires_ms"]?.whole, digest: digest,
-                    accessKey: Self.accessKey(of: token), previous: token["previous"].flatMap(Self.previous)))
+                    accessKey: Self.accessKey(of: token), previous: Self.previousSecrets(of: token)))
         }
+    }
+
+    /// The newest is stored in `previous`, where release 0.5.0 reads it, and the others in `earlier`.
+    private static func previousSecrets(of token: JSONValue) -> [PreviousSecret] {
+        guard let newest = token["previous"].flatMap(previous) else { return [] }
+        guard case .array(let earlier)? = token["earlier"] else { return [newest] }
+        return [newest] + earlier.compactMap(previous)
     }
 
     private static func previous(_ value: JSONValue) -> PreviousSecret? {
@@ -386,13 +408,11 @@ extension Accounts {
                         $0.member("created_ms", token.createdMs)
                         if let expiresMs = token.expiresMs { $0.member("expires_ms", expiresMs) }
                         $0.members(of: token.accessKey)
-                        guard let previous = token.previous else { return }
+                        guard let previous = token.previous.first else { return }
                         $0.name("previous")
-                        $0.object {
-                            $0.member("digest", Hex.text(previous.digest))
-                            $0.member("until_ms", previous.untilMs)
-                            $0.members(of: previous.accessKey)
-                        }
+                        $0.object { $0.members(ofSecret: previous) }
+                        let earlier = Array(token.previous.dropFirst())
+                        if !earlier.isEmpty { $0.objects("earlier", earlier) { $1.members(ofSecret: $0) } }
                     }
                 }
             }
@@ -434,6 +454,12 @@ extension JSONWriter {
         guard let key else { return }
         member("access_key_id", key.id)
         member("secret_access_key", key.secret)
+    }
+
+    fileprivate mutating func members(ofSecret previous: Accounts.PreviousSecret) {
+        member("digest", Hex.text(previous.digest))
+        member("until_ms", previous.untilMs)
+        members(of: previous.accessKey)
     }
 }
 

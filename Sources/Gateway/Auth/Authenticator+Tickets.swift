@@ -37,7 +37,7 @@ extension Authenticator {
             let known = try await accounts.all().accounts
             guard let match = known.match(token: text, nowMs: accounts.nowMs()) else { return (.anonymous, nil) }
             let token = known.tokens[match.index]
-            return (.token, match.isPrevious ? token.previous?.untilMs : token.expiresMs)
+            return (.token, match.previous.map { token.previous[$0].untilMs } ?? token.expiresMs)
         }
         let session = try await tokens.session(in: text, now: accounts.now)
         return (.user, UInt64(clamping: session?.expires ?? 0) * 1_000)

@@ -23,6 +23,11 @@ struct Authenticator: Sendable {
         return try await identity(of: token).map(Credential.identity) ?? .none
     }
 
+    /// Whether ``credential(of:)`` goes by the session cookie.
+    static func usesCookie(_ headers: HTTPFields) -> Bool {
+        headers[.authorization] == nil && headers[.cookie].flatMap(cookie) != nil
+    }
+
     /// What headers show, as far as that stays the same for as long as the gateway runs.
     enum Shown: Sendable {
         case nothing
@@ -60,9 +65,13 @@ struct Authenticator: Sendable {
         if Accounts.isToken(token) { return try await accounts.identity(ofToken: token) }
         guard let session = try await tokens.session(in: token, now: accounts.now),
             let user = try await accounts.user(session.name),
-            // A token has whole seconds.
-            UInt64(clamping: session.issued + 1) * 1_000 > user.sinceMs
+            session.isOfPassword(sinceMs: user.sinceMs, nowMs: accounts.nowMs())
         else { return nil }
+        if let tag = session.passwordTag {
+            guard try await tokens.signingKeys().contains(where: { user.passwordTag(key: $0) == tag }) else {
+                return nil
+            }
+        }
         return user.identity
     }
 

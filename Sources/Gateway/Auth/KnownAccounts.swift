@@ -4,14 +4,14 @@ final class KnownAccounts: Sendable {
     /// By the digest of the secret. Marks outlive a reading of the accounts.
     let uses: [[UInt8]: TokenUse]
     /// The same in the order of the tokens, so that a request hashes nothing.
-    private let ordered: [(present: TokenUse?, previous: TokenUse?)]
+    private let ordered: [(present: TokenUse?, previous: [TokenUse?])]
 
     init(_ accounts: Accounts, after earlier: KnownAccounts?) {
         var uses: [[UInt8]: TokenUse] = [:]
-        for digest in accounts.tokens.map(\.digest) + accounts.tokens.compactMap(\.previous?.digest) {
+        for digest in accounts.tokens.map(\.digest) + accounts.tokens.flatMap(\.previous).map(\.digest) {
             uses[digest] = earlier?.uses[digest] ?? TokenUse(digest: digest)
         }
-        ordered = accounts.tokens.map { token in (uses[token.digest], token.previous.flatMap { uses[$0.digest] }) }
+        ordered = accounts.tokens.map { token in (uses[token.digest], token.previous.map { uses[$0.digest] }) }
         self.accounts = accounts
         self.uses = uses
     }
@@ -27,12 +27,11 @@ final class KnownAccounts: Sendable {
     func holder(ofAccessKey id: String, nowMs: UInt64) -> (Identity, AccessKey, TokenUse?)? {
         guard let match = accounts.match(accessKey: id, nowMs: nowMs) else { return nil }
         let token = accounts.tokens[match.index]
-        return (match.isPrevious ? token.previous?.accessKey : token.accessKey).map {
-            (token.identity, $0, use(of: match))
-        }
+        let key = if let index = match.previous { token.previous[index].accessKey } else { token.accessKey }
+        return key.map { (token.identity, $0, use(of: match)) }
     }
 
     private func use(of match: Accounts.Match) -> TokenUse? {
-        match.isPrevious ? ordered[match.index].previous : ordered[match.index].present
+        if let index = match.previous { ordered[match.index].previous[index] } else { ordered[match.index].present }
     }
 }

@@ -108,6 +108,8 @@ package struct GatewayUser: Sendable, Hashable {
     package let password: PasswordHash
     /// Since when they have it, in milliseconds since 1970. Sessions from before have ended.
     package let sinceMs: UInt64
+    /// Identifies a password from the settings, which has no date, and another salt at each gateway. It never leaves the process.
+    private var settingDigest: [UInt8]?
 
     /// Grants take the place of the role.
     package init(name: String, role: AccessRole, grants: Grants? = nil, password: PasswordHash, sinceMs: UInt64 = 0) {
@@ -118,5 +120,20 @@ package struct GatewayUser: Sendable, Hashable {
         self.sinceMs = sinceMs
     }
 
+    /// The administrator of a gateway's settings. Throws for a weak password.
+    package static func administrator(_ name: String, password: String) throws(AccountError) -> GatewayUser {
+        var user = GatewayUser(name: name, role: .admin, password: try Accounts.hash(password, of: name))
+        user.settingDigest = Digests.hmacSHA256(Array(password.utf8), key: Array("stormo admin password".utf8))
+        return user
+    }
+
     package var identity: Identity { Identity(name: name, role: role, grants: grants) }
+
+    /// The `sinceMs` of the next password. It is later than the present one's, whatever the clock says.
+    func nextSinceMs(nowMs: UInt64) -> UInt64 { max(nowMs, sinceMs + 1) }
+
+    /// Binds a session to a password from the settings; nil for a stored user. Without the signing key it cannot confirm a guess.
+    func passwordTag(key: [UInt8]) -> String? {
+        settingDigest.map { Base64URL.encode(Digests.hmacSHA256($0, key: key)) }
+    }
 }

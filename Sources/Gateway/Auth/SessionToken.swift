@@ -13,11 +13,25 @@ struct SessionToken: Sendable, Hashable {
     let expires: Int64
     /// Makes the text differ from that of another sign-in in the same second. It is not read back.
     var id: String?
+    /// The user's ``GatewayUser/sinceMs`` at the sign-in. Gateways before 0.6.0 neither write nor read it.
+    var passwordSinceMs: UInt64?
+    /// See ``GatewayUser/passwordTag(key:)``.
+    var passwordTag: String?
 
+    /// The time within which every gateway learns of a new password, in seconds.
+    private static let propagationSeconds: UInt64 = 5
     /// Names this kind of token among others that the same key might sign one day.
     private static let issuer = "stormo"
     /// A token of ours is far shorter; the rest is not worth a signature.
     private static let textBytesMax = 4_096
+
+    /// Whether the session began with the password that was set at `sinceMs`. A new session may also name a later password, which this
+    /// gateway has yet to read.
+    func isOfPassword(sinceMs: UInt64, nowMs: UInt64) -> Bool {
+        guard let passwordSinceMs else { return UInt64(clamping: issued + 1) * 1_000 > sinceMs }
+        let isNew = (Int64(nowMs / 1_000) - issued).magnitude <= Self.propagationSeconds
+        return passwordSinceMs == sinceMs || (isNew && passwordSinceMs > sinceMs)
+    }
 
     /// The token as text.
     func signed(with key: [UInt8]) -> String {
@@ -34,6 +48,8 @@ struct SessionToken: Sendable, Hashable {
             $0.member("iat", issued)
             $0.member("exp", expires)
             if let id { $0.member("jti", id) }
+            if let passwordSinceMs { $0.member("password_since_ms", passwordSinceMs) }
+            if let passwordTag { $0.member("password_tag", passwordTag) }
         }
         let text = Base64URL.encode(header.bytes) + "." + Base64URL.encode(payload.bytes)
         return text + "." + Base64URL.encode(Digests.hmacSHA256(Array(text.utf8), key: key))
@@ -62,5 +78,7 @@ extension SessionToken {
             let expires = Int64(exactly: expires.double.rounded())
         else { return nil }
         self.init(name: name, role: role, issued: issued, expires: expires)
+        if case .number(let ms)? = payload["password_since_ms"] { passwordSinceMs = UInt64(ms.text) }
+        if case .string(let tag)? = payload["password_tag"] { passwordTag = tag }
     }
 }

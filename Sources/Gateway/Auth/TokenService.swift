@@ -43,10 +43,12 @@ actor TokenService {
     /// A token for a user.
     func issue(to user: GatewayUser, now: Date = Date()) async throws(ClientError) -> String {
         let issued = Int64(now.timeIntervalSince1970)
+        let key = try await signingKeys()[0]
         let token = SessionToken(
             name: user.name, role: user.role.name, issued: issued, expires: issued + Int64(lifetimeSeconds),
-            id: Hex.fixed(UInt64.random(in: .min ... .max)))
-        return token.signed(with: try await signingKeys()[0])
+            id: Hex.fixed(UInt64.random(in: .min ... .max)), passwordSinceMs: user.sinceMs,
+            passwordTag: user.passwordTag(key: key))
+        return token.signed(with: key)
     }
 
     /// What a good token says; nil for a token that is not good. While the cluster does not answer, a session that is not known to

@@ -58,6 +58,8 @@ package struct TokenUses: Sendable {
     /// Of the token's present text or access key; nil if no use is recorded.
     package func lastMs(of token: Accounts.Token) -> UInt64? { times[TokenUse.key(token.digest)] }
 
-    /// Of the text or access key from before its rotation.
-    package func lastMs(of previous: Accounts.PreviousSecret) -> UInt64? { times[TokenUse.key(previous.digest)] }
+    /// Of any of the texts or access keys from before its rotations.
+    package func lastMs(of previous: [Accounts.PreviousSecret]) -> UInt64? {
+        previous.compactMap { times[TokenUse.key($0.digest)] }.max()
+    }
 }

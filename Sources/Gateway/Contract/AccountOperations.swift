@@ -22,8 +22,8 @@ extension Schema {
             .required("created", .moment, "The time of its creation or last rotation."),
             .required("expires", .moment.orNull),
             .optional("last_used", .moment, "Up to a minute behind. Absent if no use is recorded."),
-            .optional("previous_until", .moment, "The end of a rotation's overlap."),
-            .optional("previous_last_used", .moment, "The last use of the text from before the rotation."),
+            .optional("previous_until", .moment, "When the last overlap of its rotations ends."),
+            .optional("previous_last_used", .moment, "The last use of an old text that is still valid."),
             .optional("access_key_id", .text),
             .optional("token", .text, "Only in the response that creates or rotates it."),
             .optional("secret_access_key", .text, "Likewise."),
@@ -92,7 +92,8 @@ extension Operation {
 
     static let rotateToken = Operation(
         "rotateToken", .accounts, "Gives a token a new text and access key, and starts its lifetime again.",
-        details: "Its stream tickets end, and so does the overlap of an earlier rotation.", parameters: [accountName],
+        details: "Its stream tickets end. Up to \(Accounts.overlapsMax) overlaps run at once, each until its own end; "
+            + "an `overlap_sec` of 0 ends them all.", parameters: [accountName],
         body: .closed([
             .optional(
                 "overlap_sec", .seconds(msRange: Accounts.overlapMsRange),

@@ -44,7 +44,7 @@ struct AccountRoutes {
             guard let password = hash ?? present?.password else { throw .weakPassword("a new user needs one") }
             let user = GatewayUser(
                 name: wanted.name, role: wanted.role, grants: wanted.grants, password: password,
-                sinceMs: hash == nil ? present?.sinceMs ?? 0 : nowMs)
+                sinceMs: hash == nil ? present?.sinceMs ?? 0 : present?.nextSinceMs(nowMs: nowMs) ?? nowMs)
             try accounts.put(user)
             return (user, present == nil)
         }
@@ -144,7 +144,7 @@ struct AccountRoutes {
         case .weakPassword: .invalidBody([FieldError(field: "password", detail: error.description)])
         case .tooManyGrants, .hasRole, .lacksGrant:
             .invalidBody([FieldError(field: "grants", detail: error.description)])
-        case .tooMany, .tooLarge: .conflict("accounts_full", error.description)
+        case .tooMany, .tooManyOverlaps, .tooLarge: .conflict("accounts_full", error.description)
         case .lastAdministrator: .conflict("last_administrator", error.description)
         case .unreadable: Problem(ClientError.refused(.wrongVersion, error.description))
         }
@@ -171,8 +171,9 @@ extension JSONWriter {
         member("created", Timestamp.rfc3339(milliseconds: token.createdMs))
         member("expires", token.expiresMs.map { Timestamp.rfc3339(milliseconds: $0) })
         var times = [("last_used", uses?.lastMs(of: token))]
-        if let previous = token.previous, nowMs < previous.untilMs {
-            times += [("previous_until", previous.untilMs), ("previous_last_used", uses?.lastMs(of: previous))]
+        let previous = token.overlaps(nowMs: nowMs)
+        if let untilMs = previous.map(\.untilMs).max() {
+            times += [("previous_until", untilMs), ("previous_last_used", uses?.lastMs(of: previous))]
         }
         for case (let name, let ms?) in times { member(name, Timestamp.rfc3339(milliseconds: ms)) }
         if let text {

@@ -65,7 +65,7 @@ struct CredentialTests {
         #expect(try await second.session(in: other) != nil)
     }
 
-    @Test func `a rotation overlaps, but never beyond the old expiry or the next rotation`() throws {
+    @Test func `a rotation overlaps, but never beyond the old expiry or a rotation without overlap`() throws {
         var accounts = Accounts()
         let key = AccessKey.random()
         let first = try accounts.addToken("t", role: .client, nowMs: 0, lifetimeMs: 100, accessKey: key)

@@ -36,14 +36,14 @@ struct TokenCommand: AsyncParsableCommand {
             let nowMs = SystemClock.wallMs
             func text(_ ms: UInt64?) -> String? { ms.map { Timestamp.rfc3339(milliseconds: $0) } }
             let tokens = accounts.tokens.map {
-                let previous = $0.previous.flatMap { nowMs < $0.untilMs ? $0 : nil }
+                let previous = $0.overlaps(nowMs: nowMs)
                 return ListedToken(
                     name: $0.name, role: $0.identity.roleName, grants: $0.identity.grants?.texts,
                     created: Timestamp.rfc3339(milliseconds: $0.createdMs),
                     expires: $0.expiresMs.map { Timestamp.rfc3339(milliseconds: $0) },
                     isExpired: $0.isExpired(nowMs: nowMs), accessKeyId: $0.accessKey?.id,
-                    lastUsed: text(uses.lastMs(of: $0)), previousUntil: text(previous?.untilMs),
-                    previousLastUsed: text(previous.flatMap { uses.lastMs(of: $0) }))
+                    lastUsed: text(uses.lastMs(of: $0)), previousUntil: text(previous.map(\.untilMs).max()),
+                    previousLastUsed: text(uses.lastMs(of: previous)))
             }
             var table = TextTable([
                 .init("NAME"), .init("ROLE"), .init("CREATED"), .init("EXPIRES"), .init("LAST USED"), .init("GRANTS"),

@@ -22,11 +22,9 @@ extension GatewayConfiguration {
         adminToken = try settings.optional(GatewaySettings.adminToken)
         if let password = try settings.optional(GatewaySettings.adminPass) {
             let name = try settings.value(GatewaySettings.adminUser)
-            let hash: PasswordHash
-            do throws(AccountError) { hash = try Accounts.hash(password, of: name) } catch {
+            do throws(AccountError) { users = [try GatewayUser.administrator(name, password: password)] } catch {
                 throw .refused("gateway.admin-pass (ADMIN_PASS) cannot be used: \(error)")
             }
-            users = [GatewayUser(name: name, role: .admin, password: hash)]
         }
         trustsHost = try settings.value(GatewaySettings.trustThisHost)
         auditTopic = try settings.optional(GatewaySettings.auditTopic)
