@@ -224,7 +224,7 @@ extension Route {
         add(.badRequest, "malformed_path", "the path has invalid percent-encoding or is not UTF-8")
         add(.forbidden, "host_not_allowed", "a loopback gateway received an unknown `Host`")
         if method != .get {
-            add(.forbidden, "origin_not_allowed", "a cross-origin request reached a gateway that needs no token")
+            add(.forbidden, "origin_not_allowed", "a page of another origin used the cookie, or an open gateway")
         }
         if role != .open {
             add(.unauthorized, "unauthorized", "no token was sent")

@@ -17,6 +17,17 @@ struct CrossOrigin: Sendable {
     /// Whether a page of this origin may call.
     func allows(_ origin: String) -> Bool { origins.contains("*") || origins.contains(origin) }
 
+    /// Whether a page of this origin may change something with its visitor's cookie.
+    func allowsCookie(from origin: String, _ request: RequestHeaders) -> Bool {
+        Self.isOwn(origin, request) || (origin != "*" && origins.contains(origin))
+    }
+
+    /// Whether one of the gateway's own pages made the request. Behind a proxy that rewrites `Host`, only `Sec-Fetch-Site` says so.
+    /// Scripts cannot set it, and DNS rebinding does not get it, because browsers send it only over HTTPS and to localhost.
+    static func isOwn(_ origin: String, _ request: RequestHeaders) -> Bool {
+        request.fields[.fetchSite] == "same-origin" || isSame(origin, as: request.host)
+    }
+
     /// Whether the origin is the one that the request itself went to.
     static func isSame(_ origin: String, as host: String) -> Bool {
         let origin = origin.lowercased()

@@ -60,6 +60,7 @@ final class Exchange {
         if let sqs { return try admit(sqs) }
         guard isInFlight else { return .answered(pipeline.shedding().response(instance: record.instance)) }
         try pipeline.checkHost(headers)
+        try pipeline.checkCookieOrigin(headers)
         if headers.method == .options { return .answered(try pipeline.options(record.path, headers)) }
         let (route, parameters) = try pipeline.route(headers.method, record.path)
         record.route = route

@@ -7,6 +7,7 @@ extension HTTPField.Name {
     static let amznQueryError = known("x-amzn-query-error")
     static let amznRequestID = known("x-amzn-RequestId")
     static let amznTraceID = known("X-Amzn-Trace-Id")
+    static let fetchSite = known("Sec-Fetch-Site")
     static let forwardedProto = known("X-Forwarded-Proto")
     static let frameOptions = known("X-Frame-Options")
     static let forwardedFor = known("X-Forwarded-For")

@@ -95,13 +95,25 @@ final class Pipeline: Sendable {
                 .forbidden, "host_not_allowed", "The host name is not allowed",
                 "it listens on loopback only; call it as localhost, or add the name to its allowed hosts")
         }
-        let isSafe = headers.method == .get || headers.method == .head || headers.method == .options
-        guard isOpen, !isSafe, let origin = headers.fields[.origin] else { return }
-        guard CrossOrigin.isSame(origin, as: host) || crossOrigin.allows(origin) else {
-            throw Problem(
-                .forbidden, "origin_not_allowed", "Pages of that origin may not make this call",
-                "add \(origin) to the allowed origins")
+        guard isOpen, !headers.method.isSafe, let origin = headers.fields[.origin] else { return }
+        guard CrossOrigin.isOwn(origin, headers) || crossOrigin.allows(origin) else {
+            throw Self.foreignOrigin("add \(origin) to the allowed origins")
         }
+    }
+
+    /// Refuses a change that a page of another origin requests with its visitor's cookie. `SameSite` does not prevent that, because a
+    /// site includes other ports and sibling host names.
+    func checkCookieOrigin(_ headers: RequestHeaders) throws(Problem) {
+        guard headers.shown == nil, !headers.method.isSafe, let origin = headers.fields[.origin],
+            Authenticator.usesCookie(headers.fields), !crossOrigin.allowsCookie(from: origin, headers)
+        else { return }
+        throw Self.foreignOrigin(
+            "the session cookie is valid for pages of \(headers.host), not of \(origin): "
+                + "let the proxy pass Host on unchanged, or name the origin in gateway.cors-origins")
+    }
+
+    private static func foreignOrigin(_ detail: String) -> Problem {
+        Problem(.forbidden, "origin_not_allowed", "Pages of that origin may not make this call", detail)
     }
 
     /// The route of a request and the parameters in its path. Throws 400, 404 or 405.
@@ -317,4 +329,7 @@ final class Pipeline: Sendable {
 extension HTTPRequest.Method {
     /// The methods that routes may have.
     static let known: [HTTPRequest.Method] = [.get, .head, .put, .post, .patch, .delete]
+
+    /// Whether requests with this method change nothing (RFC 9110, section 9.2.1).
+    fileprivate var isSafe: Bool { self == .get || self == .head || self == .options }
 }

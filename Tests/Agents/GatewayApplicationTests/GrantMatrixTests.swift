@@ -70,7 +70,7 @@ struct GrantMatrixTests {
         }
     }
 
-    private static let applications: [any Application.Type] = [
+    static let applications: [any Application.Type] = [
         DroneDispatchApplication.self, EnergyGuardApplication.self,
     ]
     /// The content of every resource called 7, a name that all kinds allow.
@@ -82,7 +82,7 @@ struct GrantMatrixTests {
     ]
 
     /// The route's path, with 7 for each parameter.
-    private static func path(of route: Route) -> String {
+    static func path(of route: Route) -> String {
         route.path.split(separator: "/").map { $0.hasPrefix("{") ? "/7" : "/\($0)" }.joined()
     }
 

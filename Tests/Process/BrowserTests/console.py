@@ -3,7 +3,8 @@
 
     console.py http://127.0.0.1:8080 ADMIN_PASSWORD [SCREENSHOT_DIRECTORY]
 
-An administrator works in a wide window. A limited user then works on a phone, behind a proxy's path prefix.
+An administrator works in a wide window. A limited user then works on a phone, behind a proxy's path prefix. Last, a page on
+another port tries to use the administrator's cookie.
 """
 
 import base64
@@ -66,6 +67,33 @@ class PrefixProxy(BaseHTTPRequestHandler):
 
     def log_message(self, *_):
         pass
+
+
+class RewritingProxy(PrefixProxy):
+    """Replaces `Host`, as nginx does by default."""
+
+    def parse_request(self):
+        if is_parsed := super().parse_request():
+            self.headers.replace_header("Host", urllib.parse.urlsplit(URL).netloc)
+        return is_parsed
+
+
+class ForeignPage(BaseHTTPRequestHandler):
+    """A form that purges a queue. It is of the gateway's site, so the browser sends the cookie."""
+
+    def do_GET(self):
+        self.send_response_only(200)
+        self.send_header("Content-Type", "text/html")
+        self.end_headers()
+        self.wfile.write(f'<form id="foreign" method="post" action="{URL}/queues/guarded/purge"></form>'.encode())
+
+
+@contextlib.contextmanager
+def serving(handler):
+    with ThreadingHTTPServer(("127.0.0.1", 0), handler) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        yield f"http://127.0.0.1:{server.server_port}"
+        server.shutdown()
 
 
 def fill():
@@ -253,9 +281,8 @@ def as_administrator():
 
 
 def as_limited_user():
-    with ThreadingHTTPServer(("127.0.0.1", 0), PrefixProxy) as proxy, Browser(390, 800) as browser:
-        threading.Thread(target=proxy.serve_forever, daemon=True).start()
-        page = Console(browser, f"http://127.0.0.1:{proxy.server_port}{PREFIX}", "ada")
+    with serving(PrefixProxy) as proxy, Browser(390, 800) as browser:
+        page = Console(browser, proxy + PREFIX, "ada")
         page.sign_in(USER_PASSWORD)
         find_and_retry_a_job(page, ["billing", "shipping"], ["Dead letter", "Running"])
         edit_a_key(page)
@@ -265,9 +292,28 @@ def as_limited_user():
         page.shows("#problems strong", ["Only an administrator can see users and tokens."])
         page.inspect("access")
         assert not any("status of 403" in message for message in browser.messages), browser.messages
-        proxy.shutdown()
+
+
+def from_another_origin():
+    admin("PUT", "/queues/guarded", {"topic": "guarded", "owns_topic": True})
+    admin("POST", "/topics/guarded/records", {"records": [{"value": 1}]})
+    with serving(RewritingProxy) as proxy, serving(ForeignPage) as foreign, Browser() as browser:
+        Console(browser, proxy + PREFIX, "admin").sign_in(PASSWORD)
+        browser.open(foreign)
+        expect("the foreign page", lambda: browser.on("#foreign", "method"), "post")
+        browser.evaluate(f"fetch('{URL}/queues/guarded/purge', {{method: 'POST', mode: 'no-cors', credentials: 'include'}}).catch(() => null)")
+        assert admin("GET", "/queues/guarded")["ready"] == 1, "a foreign script has purged the queue"
+        browser.on("#foreign", "submit()")
+        expect("the form's refusal", lambda: "origin_not_allowed" in (browser.on("body", "textContent") or ""), True)
+        assert admin("GET", "/queues/guarded")["ready"] == 1, "a foreign form has purged the queue"
+
+        browser.open(f"{proxy}{PREFIX}/dashboard/search/")
+        expect("the session", lambda: browser.on("body", "dataset.access"), "given")
+        status = browser.evaluate(f"fetch('{PREFIX}/queues/guarded/purge', {{method: 'POST'}}).then((response) => response.status)")
+        assert status == 204, f"the console behind a proxy gets {status}"
 
 
 fill()
 as_administrator()
 as_limited_user()
+from_another_origin()

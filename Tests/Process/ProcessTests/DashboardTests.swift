@@ -57,7 +57,8 @@ extension ProcessTests {
 
         @Test(.enabled(if: hasBrowser, "no chromium: install Debian's package chromium"))
         func `the console finds a job, edits a key and manages access, within each user's grants`() async throws {
-            try await run("console.py", apps: "none")
+            // Otherwise a gateway on loopback refuses other origins before it looks at the cookie.
+            try await run("console.py", apps: "none", environment: ["STORMO_GATEWAY_CORS_ORIGINS": "*"])
         }
 
         /// Runs a script of `Tests/Process/BrowserTests` against a new cluster that has the agents of `apps`, and `agents`.
