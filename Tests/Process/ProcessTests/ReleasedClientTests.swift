@@ -5,8 +5,8 @@ extension ProcessTests {
     /// Programs that were written against a release keep working, whether or not they upgrade their package.
     @Suite struct ReleasedClientTests {
         private static let project = URL(filePath: #filePath).appending(path: "../../../..").standardized.path
-        private static let python = "\(project)/.build/python/bin/python"
-        private static let hasPython = FileManager.default.isExecutableFile(atPath: python)
+        static let python = "\(project)/.build/python/bin/python"
+        static let hasPython = FileManager.default.isExecutableFile(atPath: python)
 
         /// The first release had no packages.
         @Test(

@@ -6,14 +6,15 @@ extension ProcessTests {
     @Suite struct ReleasedTests {
         private static let project = URL(filePath: #filePath).appending(path: "../../../..").standardized.path
         private static let scripts = "\(project)/Tests/Process/Released"
-        static let releases = ["0.1.0", "0.2.0", "0.3.0", "0.4.0"]
+        static let releases = ["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0"]
 
         private func runScript(
-            _ name: String, _ arguments: [String], environment: [String: String] = [:], in directory: TestDirectory
+            _ name: String, _ arguments: [String], environment: [String: String] = [:], python: String = "python3",
+            in directory: TestDirectory
         ) async throws -> String {
             try await runCommand(
                 ["/usr/bin/env"] + environment.map { "\($0.key)=\($0.value)" }
-                    + ["python3", "-B", "\(Self.scripts)/\(name)"] + arguments, in: directory, within: 300)
+                    + [python, "-B", "\(Self.scripts)/\(name)"] + arguments, in: directory, within: 300)
         }
 
         @Test(arguments: releases)
@@ -53,9 +54,20 @@ extension ProcessTests {
             #expect(output.contains("kinds of keys are either"), "\(output)")
         }
 
-        /// The processes' clock is set to a minute after the fixture was written, so that nothing in it ever expires.
         @Test(arguments: releases, ["open", "restore", "salvage"])
         func `everything that the release stored is read back`(release: String, way: String) async throws {
+            try await readBack(release, way: way, python: "python3")
+        }
+
+        @Test(
+            .enabled(if: ReleasedClientTests.hasPython, "no Python environment: run `make http-clients`"),
+            arguments: releases.dropFirst(4))
+        func `a Celery worker finishes the release's tasks`(release: String) async throws {
+            try await readBack(release, way: "celery", python: ReleasedClientTests.python)
+        }
+
+        /// The processes' clock is set to a minute after the fixture was written, so that nothing in it ever expires.
+        private func readBack(_ release: String, way: String, python: String) async throws {
             let fixture = "\(Self.scripts)/\(release)"
             let directory = try TestDirectory()
             let text = try String(contentsOfFile: "\(fixture)/written-at", encoding: .utf8)
@@ -64,7 +76,7 @@ extension ProcessTests {
             try clock.set(aheadBySeconds: Int32(writtenAt + 60 - Date().timeIntervalSince1970))
             let output = try await runScript(
                 "stored_data.py", [way, StormoProcess.binary, fixture], environment: clock.environment,
-                in: directory)
+                python: python, in: directory)
             #expect(output.contains("are as stored"), "\(output)")
         }
     }

@@ -34,7 +34,7 @@ class HostClock:
     def set(self, ahead_seconds):
         with self.file.open("r+b") as file:
             file.seek(4)
-            file.write(ahead_seconds.to_bytes(4, "little"))
+            file.write(ahead_seconds.to_bytes(4, "little", signed=True))
 
 
 def cluster_seconds(gateway):
@@ -176,20 +176,6 @@ def write_last(programs, gateway, seeds):
     return {"sqs": write_sqs(programs, gateway, seeds), "write_id": write_with_ids(gateway), "cluster_seconds": cluster_seconds(gateway)}
 
 
-def read_batched(gateway, keys):
-    """Returns the keys of the hourly readings in batches, as `GET /kv` computes them."""
-    readings = {}
-    for name, batch in keys.items():
-        prefix, is_batch, span = name.partition("batch:")
-        if is_batch:
-            last, first = (datetime.fromisoformat(text) for text in span.split("/")[:2])
-            for hour in range((last - first) // timedelta(hours=1) + 1):
-                key = f"{prefix}{first + timedelta(hours=hour):%FT%T}.000Z"
-                readings[key] = {"value": gateway.get(f"/kv/{key}")["value"], "expires_at": batch["expires_at"]}
-    assert len(readings) > FILE_HOURS
-    return readings
-
-
 def expect_lead_of_backup(expected, stored, is_salvaged):
     """Release 0.4.0 does not record the lead, so the deadlines of queues end that much later, as do a salvage's expiries
     (docs/operations/backup.md). The test pins the amount."""
@@ -246,7 +232,7 @@ def require_readings_are_keys(gateway, stored):
     [meter] = gateway.get(stored["report"])["nodes"]
     assert (meter["quality"], [item["cause"] for item in meter["review"]]) == ("estimated", ["stall"]), meter
     prefix = f"energy:p{FILE_FLOOR}:2"
-    key = min(key for key in stored["batched"] if key.startswith(prefix))
+    key = gateway.get(f"/kv?prefix={prefix}&limit=1")["items"][0]["key"]
     gateway.call("DELETE", f"/kv/{key}")
     assert gateway.attempt("GET", f"/kv/{key}")[0] == 404
     [imported] = [item for item in gateway.get("/imports")["items"] if "long.csv" in item.values()]

@@ -1,10 +1,11 @@
 """Checks that a build reads everything that a release stored.
 
-    stored_data.py open|restore|salvage PROGRAM FOLDER
+    stored_data.py open|restore|salvage|celery PROGRAM FOLDER
 
 `open` starts the killed cluster of the fixture in FOLDER, `restore` restores its backup into one new node, and `salvage` does
 the same with a backup salvaged from two of its three data directories. The wall clock must stand shortly after FOLDER/written-at,
-or expiry and retention remove data; ReleasedTests sets it.
+or expiry and retention remove data; ReleasedTests sets it. `celery` starts the killed cluster and a worker, so it needs the Python of
+`make http-clients`.
 """
 
 import json
@@ -15,6 +16,7 @@ import time
 from datetime import UTC, datetime
 from pathlib import Path
 
+import fifth_release_data
 import fourth_release_data
 import later_data
 import third_release_data
@@ -41,24 +43,11 @@ APPLICATION_PATHS = (
 )
 
 
-def start_nodes(programs, *extra, **variables):
-    for name, address in NODES.items():
-        programs.start(
-            name,
-            "node",
-            "--name",
-            name,
-            "--listen",
-            address,
-            "--seeds",
-            SEEDS,
-            "--bootstrap-expect",
-            "3",
-            "--data",
-            name,
-            *extra,
-            **variables,
-        )
+def start_node(programs, name, *extra, founders=3, **variables):
+    """Without `founders` the node waits to be added, or resumes."""
+    expect = ["--bootstrap-expect", str(founders)] if founders else []
+    seeds = NODES[name] if founders == 1 else SEEDS
+    programs.start(name, "node", "--name", name, "--listen", NODES[name], "--seeds", seeds, *expect, "--data", name, *extra, **variables)
 
 
 def reading(floor, seconds, register_kwh, power_kw):
@@ -110,9 +99,11 @@ def read_accounts(programs, gateway, seeds, accounts):
     def sign_in(name, password):
         return session(gateway.call("POST", "/login", {"username": name, "password": password})["token"])
 
+    tokens = json.loads(programs.output("token", "list", "-o", "json", "--seeds", seeds))
     return {
         "users": json.loads(programs.output("user", "list", "-o", "json", "--seeds", seeds)),
-        "tokens": json.loads(programs.output("token", "list", "-o", "json", "--seeds", seeds)),
+        # Reading a token's role is a use of it.
+        "tokens": [{field: value for field, value in token.items() if field != "last_used"} for token in tokens],
         "roles by password": {name: sign_in(name, password) for name, password in accounts["passwords"].items()},
         "roles by token": {name: session(token) for name, token in accounts["tokens"].items()},
     }
@@ -158,10 +149,10 @@ def accept_rewritten_keys(expected, found):
                 del before["expires_at"]
 
 
-def restore(programs, backups):
+def restore(programs, backups, flags):
     seeds = f"127.0.0.1:{free_port()}"
     programs.start(
-        "new", "node", "--name", "new", "--listen", seeds, "--seeds", seeds, "--bootstrap-expect", "1", "--data", "new"
+        "new", "node", "--name", "new", "--listen", seeds, "--seeds", seeds, "--bootstrap-expect", "1", "--data", "new", *flags
     )
     programs.output("backup", "restore", backups, "--seeds", seeds, "--timeout", "60s")
     return seeds
@@ -197,21 +188,29 @@ def main(way, binary, fixture):
         with tarfile.open(fixture / "data.tar.xz") as archive:
             archive.extractall(name)
         stored = json.loads(Path(name, "expected.json").read_text())
-        if way == "open":
-            start_nodes(programs)
+        flags = fifth_release_data.TLS_FLAGS if "fifth" in stored else ()
+        if way in ("open", "celery"):
+            for node in NODES:
+                start_node(programs, node, *flags)
             seeds = SEEDS
         elif way == "salvage":
             print(programs.output("backup", "salvage", "n1", "n3", "--to", "salvaged"))
-            seeds = restore(programs, "salvaged")
+            seeds = restore(programs, "salvaged", flags)
         else:
-            seeds = restore(programs, "backups")
+            seeds = restore(programs, "backups", flags)
         gateway = programs.start_gateway(seeds, ADMIN_TOKEN, STORMO_GATEWAY_SQS="true")
         gateway.get("/ready")
+        if way == "celery":
+            import celery_data
+
+            celery_data.require_work_goes_on(gateway, stored["celery"])
+            print("Celery's tasks and results are as stored")
+            return
         expected = stored["snapshot"]
         has_lost_lead = "fourth" in stored and way != "open"
         if has_lost_lead:
-            fourth_release_data.expect_lead_of_backup(expected, stored["fourth"], is_salvaged=way == "salvage")
-        if "fourth" in stored:
+            fourth_release_data.expect_lead_of_backup(expected, stored["fourth"], is_salvaged=way == "salvage" and "fifth" not in stored)
+        if "batched" in stored.get("fourth", {}):
             fourth_release_data.expect_readings_as_keys(gateway, read_keys, expected, stored["fourth"])
         found = snapshot(programs, gateway, seeds, stored["accounts"], expected["applications"])
         if way != "open":
@@ -230,11 +229,13 @@ def main(way, binary, fixture):
             fourth_release_data.require_work_goes_on(gateway, stored["fourth"], is_restored=way != "open")
         if "later" in stored:
             later_data.require_work_goes_on(gateway, stored["later"])
+        if "fifth" in stored:
+            fifth_release_data.require_work_goes_on(programs, gateway, seeds, stored["fifth"], is_restored=way != "open")
         records = sum(len(p["records"]) for topic in expected["topics"].values() for p in topic["partitions"])
         print(f"{len(expected['keys'])} keys, {records} records and {len(expected['groups'])} groups are as stored")
 
 
 if __name__ == "__main__":
-    if len(sys.argv) != 4 or sys.argv[1] not in ("open", "restore", "salvage"):
+    if len(sys.argv) != 4 or sys.argv[1] not in ("open", "restore", "salvage", "celery"):
         sys.exit(__doc__)
     main(sys.argv[1], sys.argv[2], Path(sys.argv[3]))

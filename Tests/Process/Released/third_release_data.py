@@ -118,8 +118,9 @@ def leave_work_unfinished(programs, gateway):
     [follower] = set(partition["replicas"]) - {partition["primary"]}
     programs.running[follower].send_signal(signal.SIGSTOP)
     # The record of the second transaction reaches no log, because the primary has missed its follower by then.
-    pending = [key for key in ("pending/1", "pending/2") if send_audited(gateway, key) == 202]
-    assert pending, "no transaction committed"
+    statuses = {key: send_audited(gateway, key) for key in ("pending/1", "pending/2")}
+    pending = [key for key, status in statuses.items() if status == 202]
+    assert pending, f"no transaction is pending: {statuses}. After a 504 the stopped node was the coordinator, so write the fixture again"
     programs.kill(follower)
     schedule = gateway.call("PUT", "/schedules/tick", {"topic": "ticks", "cron": "* * * * *", "missed": "all", "record": {"value": 1}})
     gateway.call("POST", "/topics/due/records", {"records": [{"value": "due", "delay_sec": 55}]})

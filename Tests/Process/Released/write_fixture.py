@@ -3,6 +3,7 @@
     write_fixture.py PROGRAM FOLDER
 
 FOLDER gets data.tar.xz and written-at (seconds since 1970). A fixture is written once, by the release itself.
+It needs the Python of `make http-clients`.
 """
 
 import base64
@@ -14,6 +15,8 @@ import time
 from datetime import UTC, datetime
 from pathlib import Path
 
+import celery_data
+import fifth_release_data
 import fourth_release_data
 import later_data
 import third_release_data
@@ -27,7 +30,7 @@ from stored_data import (
     read_keys,
     reading,
     snapshot,
-    start_nodes,
+    start_node,
 )
 
 OLD, NEW = "written-first-and-flushed", "written-last-into-the-journal"
@@ -146,10 +149,19 @@ def main(binary, destination):
         folder = Path(name)
         clock = fourth_release_data.HostClock(folder)
         clock.set(fourth_release_data.LEAD_SECONDS)
-        start_nodes(programs, "--memtable-bytes", "128KiB", "--journal-segment-bytes", "128KiB", **clock.variables)
+
+        def start(node, founders):
+            sizes = ("--memtable-bytes", "128KiB", "--journal-segment-bytes", "128KiB")
+            start_node(programs, node, *sizes, *fifth_release_data.TLS_FLAGS, founders=founders, **clock.variables)
+
+        fifth_release_data.issue_certificates(programs)
+        fifth_release_data.grow_ring(programs, start, SEEDS)
         fourth_release_data.give_lead(programs, clock, SEEDS)
         gateway = programs.start_gateway(SEEDS, ADMIN_TOKEN, STORMO_GATEWAY_SQS="true")
         gateway.get("/ready")
+        fifth_release_data.write_leads(programs, gateway, SEEDS, clock)
+        fifth = fifth_release_data.write(programs, gateway, SEEDS, start)
+        celery = celery_data.write(gateway)
         accounts = write_accounts(programs)
         write_keys(gateway)
         write_topics(gateway)
@@ -162,9 +174,8 @@ def main(binary, destination):
         fourth = fourth_release_data.write(programs, gateway, SEEDS)
         # The fleet comes last, because a vehicle loses its mission after 30 s of silence.
         write_fleet(gateway)
-        paths = [*APPLICATION_PATHS, *later["paths"], *third["paths"], *fourth["paths"], *fourth_release_data.write_fleet(gateway)]
+        paths = [*APPLICATION_PATHS, *later["paths"], *third["paths"], *fourth["paths"], *celery["paths"], *fourth_release_data.write_fleet(gateway)]
         programs.stop(*agents)
-        fourth["batched"] = fourth_release_data.read_batched(gateway, read_keys(gateway))
         fourth |= fourth_release_data.write_last(programs, gateway, SEEDS)
         fill_memtables(gateway)
         write_last_changes(programs, gateway)
@@ -178,12 +189,12 @@ def main(binary, destination):
         programs.kill(*programs.running)
         require_content_in_every_layer(folder)
 
-        stored = {"accounts": accounts, "later": later, "third": third, "fourth": fourth, "snapshot": expected}
+        stored = {"accounts": accounts, "later": later, "third": third, "fourth": fourth, "fifth": fifth, "celery": celery, "snapshot": expected}
         (folder / "expected.json").write_text(json.dumps(stored, indent=1))
         destination.mkdir(parents=True, exist_ok=True)
         (destination / "written-at").write_text(f"{int(time.time()) + 1}\n")
         with tarfile.open(destination / "data.tar.xz", "w:xz") as archive:
-            for member in (*NODES, "backups", "expected.json"):
+            for member in (*NODES, *fifth_release_data.FOLDERS, "backups", "expected.json"):
                 archive.add(folder / member, member, filter=without_owner)
 
 
