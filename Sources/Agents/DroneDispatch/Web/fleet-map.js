@@ -4,6 +4,7 @@ import { el, themeColor } from "./dom.js";
 import { AreaLayer } from "./area-layer.js";
 import { ClosureSketch } from "./closure-sketch.js";
 import { DroneLayer } from "./drone-layer.js";
+import { noFlyAreas } from "./fleet-city.js";
 import { MapGround } from "./map-ground.js";
 import { occupancyLayer } from "./occupancy-layer.js";
 
@@ -131,7 +132,7 @@ export class FleetMap {
     #setBounds(city) {
         const { min_lat: south, min_lon: west, max_lat: north, max_lon: east } = city.bounds;
         const bounds = this.#L.latLngBounds([south, west], [north, east]);
-        this.#servedArea = servedArea(this.#L, city) ?? bounds;
+        this.#servedArea = withNoFlyArea(this.#L, servedArea(this.#L, city) ?? bounds, city);
         if (this.#bounds?.equals(bounds)) return false;
         this.#bounds = bounds;
         this.#isMoved = false;
@@ -402,4 +403,12 @@ function middle(area) {
 function servedArea(L, { zones = [], charge_points: chargePoints = [] }) {
     const corners = zones.flatMap(({ polygon }) => latLngs(polygon) ?? []);
     return corners.length > 0 ? L.latLngBounds([...corners, ...chargePoints.map(({ position }) => position)]) : null;
+}
+
+/** Widens a box to the no-fly area that needs the least room, unless its diagonal would grow by more than half. */
+function withNoFlyArea(L, box, city) {
+    const diagonal = (bounds) => bounds.getSouthWest().distanceTo(bounds.getNorthEast());
+    const widened = noFlyAreas(city).map(({ polygon }) => latLngs(polygon)).filter(Boolean)
+        .map((corners) => L.latLngBounds(corners).extend(box));
+    return widened.filter((wider) => diagonal(wider) <= 1.5 * diagonal(box)).sort((a, b) => diagonal(a) - diagonal(b))[0] ?? box;
 }

@@ -12,6 +12,7 @@ import { setUpHealth } from "./health.js";
 import { loadLibrary } from "./library.js";
 import { DeliveryStore, DroneStore } from "./fleet-stores.js";
 import { DeliveryTable } from "./fleet-table.js";
+import { droneTable } from "./drone-table.js";
 import { FleetMap } from "./fleet-map.js";
 import { Details } from "./fleet-details.js";
 import { OrderForm } from "./fleet-order.js";
@@ -136,11 +137,13 @@ const table = new DeliveryTable(deliveries, {
     },
 });
 
+const showDroneTable = droneTable(showDrone);
 const updateFleetTile = fleetTile();
 const renderFleetTile = throttled(RENDER_EVERY_MS, () => {
     // Before the first list nothing is known, which is not the same as none; events tell of some drones only.
-    if (history.isLookingBack) return;
-    if (dronesAsOf >= 0) updateFleetTile(drones.records);
+    if (dronesAsOf < 0) return;
+    showDroneTable(allDrones());
+    if (!history.isLookingBack) updateFleetTile(drones.records);
 });
 const renderTable = throttled(RENDER_EVERY_MS, () => table.render());
 /** The drones as they were, while one looks back. */
