@@ -22,7 +22,7 @@ class Cluster(kit.Cluster):
         super().__init__(folder)
         for number, gateway in enumerate(self.gateways):
             gateway.kill()
-            gateway.command += ["--name", f"g{number}", "--sqs", "--sqs-partitions", "2"]
+            gateway.command += ["--name", f"g{number}", "--sqs", "--sqs-partitions", "2", "--manage-partitions-max", "3"]
         self.restore()
         (folder / "haproxy.cfg").write_text(proxy_configuration("127.0.0.1:8080", [url.removeprefix("http://") for url in self.urls]))
         self.proxy = kit.Process(["haproxy", "-db", "-f", folder / "haproxy.cfg"], folder / "haproxy.log")

@@ -284,7 +284,7 @@ def test_an_abandoned_poll_takes_no_message(cluster, sqs, name):
 def test_a_queue_needs_room_among_the_partitions_that_its_creator_manages(cluster, name):
     grants = [f"manage:topic:sqs.{name}*", f"write:topic:sqs.{name}*", f"write:queue:{name}*"]
     team = cluster.connect(cluster.create_key(name, *(word for grant in grants for word in ("--allow", grant))))
-    cluster.command("topic", "create", f"sqs.{name}", "--partitions", "254", "--replication-factor", "1")
+    cluster.command("topic", "create", f"sqs.{name}", "--partitions", "1")
     for _ in range(2):
         with concurrent.futures.ThreadPoolExecutor(3) as pool:
             errors = pool.map(lambda number: error(team.create_queue, QueueName=f"{name}-{number}"), range(3))
