@@ -1,3 +1,4 @@
+import Certificates
 import CommandKit
 import Diagnosis
 import NodeCore
@@ -144,11 +145,12 @@ struct SalvageRun {
     {
         var parts = KeyParts(writer: writer, progress: progress)
         var count = 0
-        for prefix in [Key.accounts.bytes] + KeyParts.systemPrefixes + [[]] {
+        let documents = [Key.accounts.bytes, CertificateList.revokedKey.bytes]
+        for prefix in documents + KeyParts.systemPrefixes + [[]] {
             try keys.forEach(prefix: prefix) { [onProgress] key, stored in
                 var cell = stored
                 cell.expiryMs = cell.expiryMs?.less(leadMs)
-                guard prefix != Key.accounts.bytes || key == .accounts, cell.value(atMs: nowMs) != nil,
+                guard !documents.contains(prefix) || key.bytes == prefix, cell.value(atMs: nowMs) != nil,
                     let value = VersionedValue(cell)
                 else { return }
                 try parts.add(key, value)
