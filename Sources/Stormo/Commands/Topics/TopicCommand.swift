@@ -171,6 +171,8 @@ struct TopicCommand: AsyncParsableCommand {
             discussion: """
                 With more partitions, records with a key go to other ones than before: a key's new records may be read before \
                 its old ones. Every publish that begins after this command has returned uses the new number.
+
+                With --cleanup compact, a record replaces the older ones of its key, even jobs that a queue has not delivered.
                 """)
 
         @Argument(help: "The topic.") var topic: String

@@ -73,9 +73,10 @@ struct TopicReport: Encodable, Sendable, Hashable {
 
     /// Replicas of each partition: fewer than configured while there are too few nodes.
     private var replicasText: String {
-        let fewest = partitions.map(\.replicas.count).min() ?? 0
-        return fewest < replicationFactor ? "\(fewest) of \(replicationFactor)" : "\(replicationFactor)"
+        fewestReplicas < replicationFactor ? "\(fewestReplicas) of \(replicationFactor)" : "\(replicationFactor)"
     }
+
+    private var fewestReplicas: Int { partitions.map(\.replicas.count).min() ?? 0 }
 
     private var retention: String {
         let bounds = [
@@ -114,7 +115,9 @@ struct TopicReport: Encodable, Sendable, Hashable {
                 Text.known(partition.bytes) { Text.size(bytes: $0) },
             ])
         }
-        let inSync = minInSync == 0 ? "a majority" : "\(minInSync)"
+        let needed = TopicConfiguration(replicationFactor: replicationFactor, minInSync: minInSync)
+            .inSyncMinimum(ofReplicas: fewestReplicas)
+        let inSync = minInSync == 0 ? "a majority" : needed < minInSync ? "\(needed) of \(minInSync)" : "\(needed)"
         return [
             "topic \(name): \(partitions.count) partitions, \(replicasText) replicas, \(inSync) in sync to publish",
             cleanup == "compact" ? "the newest record of each key is kept" : "records are kept: \(retention)", "",
