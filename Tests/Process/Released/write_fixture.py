@@ -15,7 +15,6 @@ import time
 from datetime import UTC, datetime
 from pathlib import Path
 
-import celery_data
 import fifth_release_data
 import fourth_release_data
 import later_data
@@ -145,6 +144,9 @@ def without_owner(member):
 
 
 def main(binary, destination):
+    # Other scripts import this file without the environment that has Celery.
+    import celery_data
+
     with tempfile.TemporaryDirectory() as name, Programs(binary, Path(name)) as programs:
         folder = Path(name)
         clock = fourth_release_data.HostClock(folder)
