@@ -97,7 +97,7 @@ RUN_LANES = STORMO_BINARY=$(CURDIR)/$(BINARY) Tests/run-lanes --lanes $(LANES) $
 DECISIONS := WireTests QueueCoreTests SpecTests MembershipTests NodeCoreTests SimulationTests SampleDataTests TidyTests
 # run-tests FILTERS: runs the tests whose names begin with one of the filters, if there is one.
 run-tests = $(if $(1),@Tests/run Tests/run-shards .build/$(CONFIGURATION)/stormoPackageTests.xctest '$(subst $() ,|,$(strip $(1)))' \
-  --skip $(LONG_SUITES) --computing $(DECISIONS))
+  --skip $(LONG_SUITES) --computing $(DECISIONS) $(if $(filter ProcessTests%,$(1)),--lanes 1))
 
 # This build keeps the checks of exclusive access, and can break rules.
 SIMULATOR := .build/mutants/release/stormo-sim
