@@ -74,7 +74,11 @@ def check_layout():
         const zones = [...document.querySelectorAll('#map path.zone')].map((zone) => zone.getBoundingClientRect());
         return Math.max(0, Math.max(...zones.map((box) => box.bottom)) - Math.min(...zones.map((box) => box.top)));
     })() / (document.querySelector('#map')?.clientHeight || 1)"""
-    page.expect("the zones fill the map's height", lambda: 0.8 < page.evaluate(share) < 1.02, True)
+    # No-fly areas are drawn on a canvas, so their extent follows from that of the zones.
+    city = call("GET", "/zones")
+    zones, no_fly = ([lat for area in city[kind] for _, lat in area["polygon"]] for kind in ("zones", "no_fly"))
+    widening = (max(zones + no_fly) - min(zones + no_fly)) / (max(zones) - min(zones))
+    page.expect("the zones and the no-fly area fill the map's height", lambda: 0.8 < page.evaluate(share) * widening < 1.02, True)
     sides = page.evaluate("""import('/web/height-labels.js').then(({ HeightLabels }) => new HeightLabels().place(
         [1, 2, 3, 4, 5].map((id) => ({ id, x: 0, y: 0, altitude: 60 })), [{ x: 40, y: 0, half: 20, tall: 9 }], () => 24,
     ).map(({ side }) => side))""")
