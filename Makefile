@@ -143,7 +143,7 @@ help:
 	@echo "make fuzz    run libFuzzer on each parser (or on FUZZ_TARGETS) for FUZZ_SECONDS"
 	@echo "make bench   measure the cluster that runs by 'make up OPTIMISED=1'"
 	@echo "make figures  measure the tables of docs/benchmarks, in about ten minutes; ARGS=--update writes them into the page"
-	@echo "make bench-peers  measure Stormo beside NATS, Valkey, etcd and nginx, and write the result into docs/benchmarks"
+	@echo "make bench-peers  measure Stormo beside NATS, Valkey, etcd, PostgreSQL and nginx, and write the result into docs/benchmarks"
 	@echo "make bench-peers ARGS=--large  compare the stores with ten million keys and with values of 64 KiB, in about an hour"
 	@echo "make measure how long clients wait when nodes are killed (REPETITIONS times each) or added to MEASURE_KEYS keys"
 	@echo "make lint    lint the Swift, Python, shell, JavaScript and TypeScript files added since the first release"
@@ -341,9 +341,10 @@ figures: release
 
 .PHONY: bench-peers
 bench-peers: $(PROGRAM) http-clients
-	@.ci/packages python3 python3-venv
+	@.ci/packages python3 python3-venv $(if $(ARGS),,strace postgresql)
 	$(if $(ARGS),,Tests/Benchmarks/packages.py $(BINARY))
 	Tests/Benchmarks/peers.py $(BINARY) $(ARGS)
+	$(if $(ARGS),,Tests/Benchmarks/real-disks.py $(BINARY) --update)
 
 measure: tests $(PROGRAM)
 	STORMO_MEASURE=$(REPETITIONS) STORMO_MEASURE_KEYS=$(MEASURE_KEYS) $(TEST_RELEASE) --filter Measurements

@@ -78,9 +78,9 @@ class System:
     def tool(self, name):
         return self.options.tools / "bin" / name
 
-    def launch(self, *command):
+    def launch(self, *command, user=None):
         with (self.folder / "servers.log").open("a") as log:
-            server = subprocess.Popen([str(word) for word in command], cwd=self.folder, stdout=log, stderr=log, start_new_session=True)
+            server = subprocess.Popen([str(word) for word in command], cwd=self.folder, stdout=log, stderr=log, start_new_session=True, user=user)
         self.stack.callback(server.wait)
         self.stack.callback(kill_group, server)
         self.pids.append(server.pid)
