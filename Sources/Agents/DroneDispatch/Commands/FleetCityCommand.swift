@@ -34,7 +34,7 @@ struct FleetCityCommand: AsyncParsableCommand {
     var radius: Double?
     @Option(
         help: ArgumentHelp(
-            "Leave out a restriction that you are authorised to enter, by its id, name or number (#7). Can be repeated.",
+            "Leave out a restriction that you are authorised to enter, by its id, name or number (#7, or FILE#7). Can be repeated.",
             valueName: "name"))
     var except: [String] = []
     @Option(

@@ -8,6 +8,8 @@ struct AirspaceImport {
     private static let reachM = 20_000.0
     /// Near the line where latitude equals longitude, a country may have a real area at the city's mirror image.
     private static let mirrorDistanceMinM = 500_000.0
+    /// More refused features than this have a common cause, which exceptions would hide.
+    private static let offeredMax = 50
 
     private(set) var areas: [NoFlyArea]
     private let bounds: GeoBounds
@@ -17,8 +19,13 @@ struct AirspaceImport {
     private var known: Set<NoFlyArea>
     private var notesByArea: [String: [String]] = [:]
     private var usedExceptions: Set<String> = []
+    /// By area without its id, the exceptions that together remove it. Stored areas have none.
+    private var exceptionsByArea: [NoFlyArea: [String]] = [:]
+    /// A bare number would then leave out a feature of every file.
+    private let hasSeveralFiles: Bool
 
-    init(within bounds: GeoBounds, keeping stored: [NoFlyArea], options: CityImport.Options) {
+    init(within bounds: GeoBounds, keeping stored: [NoFlyArea], fileCount: Int, options: CityImport.Options) {
+        hasSeveralFiles = fileCount > 1
         self.bounds = bounds
         self.options = options
         areas = stored
@@ -35,6 +42,28 @@ struct AirspaceImport {
         return areas.flatMap { notesByArea[$0.id] ?? [] }.filter { seen.insert($0).inserted }
     }
 
+    /// Offers the fewest exceptions that open a charge point and make the city usable; nil if none do.
+    func offer(toOpen city: City) -> String? {
+        let choices = city.chargePoints.compactMap { point -> Set<String>? in
+            let ids = Set(city.airspace.areas(at: point.position).map(\.id))
+            let needed = areas.filter { ids.contains($0.id) }.map { exceptionsByArea[Self.withoutID($0)] ?? [] }
+            return needed.contains([]) ? nil : Set(needed.joined())
+        }
+        guard let fewest = choices.min(by: { $0.count < $1.count }) else { return nil }
+        let rest = areas.filter { exceptionsByArea[Self.withoutID($0)]?.allSatisfy(fewest.contains) != true }
+        let opened = city.with(areas: rest, rules: options.rules, atMs: options.nowMs)
+        return opened.problem ?? opened.coverageProblem == nil ? Self.offer(fewest.sorted()) : nil
+    }
+
+    private static func offer(_ exceptions: [String]) -> String? {
+        guard (1...offeredMax).contains(exceptions.count) else { return nil }
+        return "if you may fly there, add " + exceptions.map { "--except \($0.shellQuoted)" }.joined(separator: " ")
+    }
+
+    private func exception(for feature: GeoFeature, in path: String) -> String {
+        "\(hasSeveralFiles ? path : "")#\(feature.number)"
+    }
+
     mutating func add(_ file: CityFile) throws(DocumentError) -> AirspaceReport {
         var report = AirspaceReport(path: file.path)
         if let endMs = file.edition?.endMs, endMs <= options.nowMs {
@@ -42,12 +71,13 @@ struct AirspaceImport {
         } else if let startMs = file.edition?.startMs, startMs > options.nowMs {
             report.edition = "this edition is valid only from \(Moment(startMs).text) (validFrom)"
         }
-        try file.forEachFeature { feature, evidence, role throws(FileProblem) in
+        let offer = { [self] (refused: [GeoFeature]) in Self.offer(refused.map { exception(for: $0, in: file.path) }) }
+        try file.forEachFeature(offering: offer) { feature, evidence, role throws(FileProblem) in
             if role == .information { report.add(feature, as: .information, notes: []) }
             guard role == .restriction else { return }
             var reader = RestrictionReader(feature, defaultRadiusM: options.radiusM)
             let first = areas.count
-            let outcome = try add(feature, readBy: &reader)
+            let outcome = try add(feature, in: file.path, readBy: &reader)
             var notes = outcome.isKept ? feature.notes + reader.notes + reader.unreadNotes : []
             if outcome == .outside, case .failure = feature.parts {
                 notes.append("its shape cannot be read, but it lies far outside the bounds")
@@ -59,9 +89,10 @@ struct AirspaceImport {
     }
 
     private mutating func add(
-        _ feature: GeoFeature, readBy reader: inout RestrictionReader
+        _ feature: GeoFeature, in path: String, readBy reader: inout RestrictionReader
     ) throws(FileProblem) -> AirspaceReport.Outcome {
-        let exceptions = options.exceptions.filter { [feature.id, feature.name, "#\(feature.number)"].contains($0) }
+        let names = [feature.id, feature.name, "#\(feature.number)", "\(path)#\(feature.number)"]
+        let exceptions = options.exceptions.filter { names.contains($0) }
         usedExceptions.formUnion(exceptions)
         guard exceptions.isEmpty else { return .excepted }
         // An illegible corner may lie as far out as the legible ones are apart.
@@ -86,7 +117,13 @@ struct AirspaceImport {
         guard first.validity.nextActive(fromMs: options.nowMs) != nil else { return .expired }
         for var area in inside {
             try reader.repair(&area)
-            guard known.insert(Self.withoutID(area)).inserted else { continue }
+            let (isNew, bare) = known.insert(Self.withoutID(area))
+            let exception = exception(for: feature, in: path)
+            guard isNew else {
+                exceptionsByArea[bare]?.append(exception)
+                continue
+            }
+            exceptionsByArea[bare] = [exception]
             area.id = ids.claim(area.id)
             areas.append(area)
         }

@@ -48,7 +48,8 @@ package struct CityImport: Sendable {
                 "its unmarked points would replace the stored city's charge points and remove its no-fly areas: "
                     + "give --radius if it holds restrictions, or give its points the kind charge_point")
         }
-        var airspace = AirspaceImport(within: base.bounds, keeping: base.areas, options: options)
+        var airspace = AirspaceImport(
+            within: base.bounds, keeping: base.areas, fileCount: files.count, options: options)
         reports = try files.map { file throws(DocumentError) in try airspace.add(file) }
         if let name = airspace.unusedException { throw refusal("--except \(name) matches no restriction") }
         let published = zip(files, reports).filter { !$0.0.isCity }
@@ -64,7 +65,8 @@ package struct CityImport: Sendable {
             let covering = city.chargePoints.map(\.position).flatMap { [city] in city.airspace.areas(at: $0).reversed()
             }
             let notes = airspace.notes(on: covering).prefix(Self.refusalNotesMax).map(TerminalText.line)
-            throw refusal(([problem + hint] + notes).joined(separator: "\n  "))
+            let offer = airspace.offer(toOpen: city).map { [$0] } ?? []
+            throw refusal(([problem + hint] + notes + offer).joined(separator: "\n  "))
         }
         let gap =
             isAllOutside ? ["the airspace lies around the city, and none in it: check that the file covers it"] : []
@@ -92,7 +94,7 @@ package struct CityImport: Sendable {
     /// Checks files of airspace where no city is known, so that every area counts as inside.
     static func reportsWithoutCity(_ files: [CityFile], options: Options) throws(DocumentError) -> [AirspaceReport] {
         let world = GeoBounds(minLatitude: -90, minLongitude: -180, maxLatitude: 90, maxLongitude: 180)
-        var airspace = AirspaceImport(within: world, keeping: [], options: options)
+        var airspace = AirspaceImport(within: world, keeping: [], fileCount: files.count, options: options)
         return try files.map { file throws(DocumentError) in try airspace.add(file) }
     }
 }
@@ -108,18 +110,23 @@ extension CityFile {
     }
 
     /// Passes each feature with its role to `body`, and then throws the problems of all features as one error.
+    /// `offer` returns a last line for the features that `body` has refused.
     func forEachFeature(
+        offering offer: ([GeoFeature]) -> String? = { _ in nil },
         _ body: (GeoFeature, RoleEvidence, FeatureRole) throws(FileProblem) -> Void
     ) throws(DocumentError) {
         var problems: [String] = []
+        var refused: [GeoFeature] = []
         for (feature, evidence) in features {
             do { try body(feature, evidence, evidence.role(inCity: isCity)) } catch {
+                if (try? evidence.role(inCity: isCity)) != nil { refused.append(feature) }
                 problems.append("\(feature.label): \(error)")
             }
         }
         guard !problems.isEmpty else { return }
         let more = problems.count > Self.problemsMax ? ["and \(problems.count - Self.problemsMax) more"] : []
-        let list = (problems.prefix(Self.problemsMax) + more).joined(separator: "\n  ")
+        let last = offer(refused).map { [$0] } ?? []
+        let list = (problems.prefix(Self.problemsMax) + more + last).joined(separator: "\n  ")
         throw DocumentError(key: path, problem: list, isFile: true)
     }
 }

@@ -1,3 +1,5 @@
+import Tables
+
 /// Why a file is not imported, with the options that would decide.
 package struct MeterFileRefusal: Error, Encodable, Equatable, Sendable, CustomStringConvertible {
     /// One way to read the file.
@@ -20,7 +22,7 @@ package struct MeterFileRefusal: Error, Encodable, Equatable, Sendable, CustomSt
             let word =
                 isPlain
                 ? value
-                : "'" + value.split(separator: "'", omittingEmptySubsequences: false).joined(separator: "'\\''") + "'"
+                : value.shellQuoted
             return "--\(option)\(value.hasPrefix("-") ? "=" : " ")\(word)"
         }
     }

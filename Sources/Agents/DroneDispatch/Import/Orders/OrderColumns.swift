@@ -30,14 +30,16 @@ struct OrderColumns: Sendable {
         let places: [OrderField] =
             (self[.origin].isEmpty ? [.originLat, .originLon] : [])
             + (self[.destination].isEmpty ? [.destinationLat, .destinationLon] : [])
-        let missing = (places + (options.weightKg == nil ? [.weight] : [])).filter { self[$0].isEmpty }.map(\.rawValue)
-        guard let first = missing.first else { return }
+        let missing = (places + (options.weightKg == nil ? [.weight] : [])).filter { self[$0].isEmpty }
+        guard !missing.isEmpty else { return }
+        let offer = options.offer(ColumnGuess.pairs(for: missing, in: table, excluding: indices))
         let weight =
-            missing.last == OrderField.weight.rawValue
+            missing.last == .weight
             ? ", or give all orders one weight in kg with \(options.flag(.weight))" : ""
         throw FileProblem(
-            "has no column for \(missing.joined(separator: ", ")) among \(Self.names(table.columns)): name it, as in "
-                + "\(options.flag(.columns)) \(first)=NAME\(weight). Places must be coordinates, not addresses")
+            "has no column for \(missing.map(\.rawValue).joined(separator: ", ")) among \(Self.names(table.columns)): "
+                + "check what they mean and name them, as in \(offer)\(weight). Places must be coordinates, not addresses"
+        )
     }
 
     subscript(_ field: OrderField) -> [TableColumn] { chosen[field] ?? [] }
@@ -106,7 +108,7 @@ struct OrderColumns: Sendable {
         if isBasic { return rank == 0 ? [best[0]] : [] }
         throw FileProblem(
             "the columns \(Self.names(best)) could each be \(field.rawValue): choose one, as in "
-                + "\(options.flag(.columns)) '\(field.rawValue)=\(best[0].name)'")
+                + options.offer("\(field.rawValue)=\(best[0].name)"))
     }
 
     private func dateAndClock(among columns: [TableColumn]) -> [TableColumn]? {

@@ -74,11 +74,30 @@ package struct OrderFileOptions: Sendable {
     /// The flag of an option, for errors.
     func flag(_ name: Name) -> String { flagPrefix + name.rawValue }
 
+    /// The flag that adds pairs such as `time=Day`. It repeats the given ones, because only the last such flag counts.
+    func offer(_ pairs: String...) -> String { offer(pairs) }
+
+    func offer(_ pairs: [String]) -> String {
+        let replaced = pairs.map { OrderField(label: String($0.prefix { $0 != "=" })) }
+        let kept = columns.filter { !replaced.contains($0.key) }.map { "\($0.key.rawValue)=\($0.value)" }.sorted()
+        let isPlain = kept.isEmpty && pairs.allSatisfy { $0.hasSuffix("=none") }
+        let value = (kept + pairs).joined(separator: ",")
+        return "\(flag(.columns)) \(isPlain ? value : value.shellQuoted)"
+    }
+
     private static func pairs<Key, Value>(
         _ text: String, key: (String) -> Key?, value: (String) -> Value?
     ) -> [Key: Value]? {
         var pairs: [Key: Value] = [:]
-        for pair in text.split(separator: ",") {
+        // A column's name may contain commas.
+        let joined = text.split(separator: ",").reduce(into: [String]()) { list, piece in
+            if piece.contains("=") || list.isEmpty {
+                list.append(String(piece))
+            } else {
+                list[list.count - 1] += ",\(piece)"
+            }
+        }
+        for pair in joined {
             let parts = pair.split(separator: "=", maxSplits: 1).map { Text.trimmed($0) }
             guard parts.count == 2, let key = key(parts[0]), let value = value(parts[1]) else { return nil }
             pairs[key] = value

@@ -17,8 +17,9 @@ struct ReplayReader {
         self.table = table
         times = try OrderTimes(table.table, columns: table.columns, options: table.options)
         guard let field = [OrderField.time, .earliest].first(where: { !table.columns[$0].isEmpty }) else {
+            let pairs = ColumnGuess.pairs(for: [.time], in: table.table, excluding: table.columns.indices)
             throw FileProblem(
-                "has no column for time: name it with \(table.options.flag(.columns)) time=NAME, or place all orders at "
+                "has no column for time: name it with \(table.options.offer(pairs)), or place all orders at "
                     + "once with `stormo deliveries import`")
         }
         timeField = field
@@ -91,7 +92,8 @@ struct ImportReader {
             return
         }
         throw FileProblem(
-            "\(ended.name) is \(row[ended.index].quoted): leave it out with --skip-invalid, or place it with --columns status=none"
+            "\(ended.name) is \(row[ended.index].quoted): leave it out with --skip-invalid, or place it with "
+                + table.options.offer("status=none")
         )
     }
 
@@ -112,7 +114,8 @@ struct ImportReader {
         {
             let name = table.columns[.time].map(\.name).joined(separator: "+")
             throw FileProblem(
-                "its order time is in the future: give --columns 'earliest=\(name)' to fly it then, or --columns time=none "
+                "its order time is in the future: give \(table.options.offer("earliest=\(name)")) to fly it then, "
+                    + "or \(table.options.offer("time=none")) "
                     + "to fly it now")
         }
         return (window.earliest?.ms, window.latest?.ms)
@@ -124,6 +127,7 @@ struct ImportReader {
         let filled = [OrderField.earliest, .latest, .window].flatMap { table.columns[$0] }.filter { $0.filled > 0 }
         guard !named.isEmpty, named != table.options.zone?.name, !filled.allSatisfy(\.dates.hasOffsets) else { return }
         throw FileProblem(
-            "its time zone is \(named.quoted): give that as --time-zone, or ignore it with --columns time_zone=none")
+            "its time zone is \(named.quoted): give that as --time-zone, or ignore it with "
+                + table.options.offer("time_zone=none"))
     }
 }

@@ -50,7 +50,7 @@ struct OrderTable: Sendable {
     func terms(in row: TableRow) throws(FileProblem) -> DeliveryTerms {
         let reference = CSVCell.unescaped(text(.reference, in: row))
         if let problem = OrderEntrance.problem(ofReference: reference), !reference.isEmpty {
-            throw FileProblem("reference: \(problem)")
+            throw FileProblem("reference: \(problem); ignore the column with \(options.offer("reference=none"))")
         }
         return DeliveryTerms(reference: reference.isEmpty ? nil : reference, priority: try priority(in: row))
     }
@@ -127,9 +127,8 @@ struct OrderTable: Sendable {
         for field in [OrderField.window, .latest, .earliest] {
             guard columns[field].count == 1, let day = columns[field].first, day.dates.days > 0, !day.dates.hasTimeOfDay
             else { continue }
-            let flag = options.flag(.columns)
             return "\(clock.name.quoted) may belong to \(day.name.quoted) or be the time of the order: give "
-                + "\(flag) '\(field.rawValue)=\(day.name)+\(clock.name)' or \(flag) 'time=\(clock.name)'"
+                + "\(options.offer("\(field.rawValue)=\(day.name)+\(clock.name)")) or \(options.offer("time=\(clock.name)"))"
         }
         return nil
     }
@@ -140,9 +139,9 @@ struct OrderTable: Sendable {
             options.columns[.weightUnit] == nil,
             let column = table.columns.first(where: { $0.filled > 0 && $0.values.allSatisfy { WeightUnit($0) != nil } })
         else { return nil }
-        let flag = options.flag(.columns)
-        return "\(column.name.quoted) may hold the unit of the weights: give \(flag) 'weight_unit=\(column.name)' or "
-            + "\(flag) weight_unit=none"
+        return
+            "\(column.name.quoted) may hold the unit of the weights: give \(options.offer("weight_unit=\(column.name)")) or "
+            + options.offer("weight_unit=none")
     }
 
     /// Weights that may have lost their fraction to the next column in every row.
@@ -164,7 +163,7 @@ struct OrderTable: Sendable {
         if units.allSatisfy({ $0 == nil }), let example = tooHeavy.first, 3 * tooHeavy.count > numbers.count {
             return
                 "\(column.name.quoted) names no unit, and \(example.0) is too much for kilograms: give the unit, as in "
-                + "\(options.flag(.columns)) 'weight=\(column.name):g'"
+                + options.offer("weight=\(column.name):g")
         }
         guard units.contains(.g), options.decimal == nil, column.evidence.proven == nil, table.separator != nil,
             let example = numbers.first(where: { $0.1 != $0.1.rounded() })

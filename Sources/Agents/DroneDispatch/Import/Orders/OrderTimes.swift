@@ -54,6 +54,9 @@ struct OrderTimes {
             let isIrrelevant = !hasWindows && dates.allSatisfy { $0.dayChanges == 0 }
             dateOrder = isIrrelevant || table.columns.contains { $0.evidence.proven == .comma } ? .dayFirst : nil
         }
+        for column in dates {
+            if let problem = column.swapProblem(in: dateOrder ?? .dayFirst) { throw FileProblem(problem) }
+        }
     }
 
     /// The day on which an instant falls in the file's zone.
@@ -136,7 +139,9 @@ struct OrderTimes {
         let isCount = number != nil && (columns.units[field] != nil || column.dates.days < column.numbers)
         guard !isCount, let date = DateText(text) else {
             guard let number, let stamp = stamp(number, unit: columns.units[field]) else {
-                throw FileProblem("\(column.name) is not a date or a time: \(text.quoted)")
+                let isUnrelated = field != .time && !column.holdsTimes
+                let offer = isUnrelated ? "; ignore the column with \(options.offer("\(field.rawValue)=none"))" : ""
+                throw FileProblem("\(column.name) is not a date or a time: \(text.quoted)\(offer)")
             }
             return (stamp, nil)
         }
@@ -151,7 +156,7 @@ struct OrderTimes {
         let isOffset = end.day == nil && end.clockMs == date.start.offsetSeconds.map { Int64($0) * -1_000 }
         guard field == .window else {
             if isOffset { return (start, nil) }
-            throw FileProblem("\(column.name) is a range: give \(options.flag(.columns)) 'window=\(column.name)'")
+            throw FileProblem("\(column.name) is a range: give \(options.offer("window=\(column.name)"))")
         }
         if isOffset { start.offsetSeconds = nil }
         end.offsetSeconds = end.offsetSeconds ?? start.offsetSeconds
@@ -188,8 +193,8 @@ struct OrderTimes {
             let example = column.values.first,
             column.values.allSatisfy({ Double($0.replacing(",", with: ".")).map(serialDays.contains) == true })
         else { return nil }
-        let flag = "\(options.flag(.columns)) '\(field.rawValue)=\(column.name)"
-        return "\(example.quoted) may be seconds or a spreadsheet's date: give \(flag):s' or \(flag):days'"
+        let offers = ["s", "days"].map { options.offer("\(field.rawValue)=\(column.name):\($0)") }
+        return "\(example.quoted) may be seconds or a spreadsheet's date: give \(offers[0]) or \(offers[1])"
     }
 
     private static func provenOrder(of columns: [DateEvidence]) throws(FileProblem) -> DateText.Order? {
