@@ -1,5 +1,5 @@
 import StormoClient
-import Wire
+package import Wire
 
 /// How many node failures a cluster tolerates as it is configured. Tolerating none may be deliberate, so it yields notes and no problem.
 package struct Redundancy {
@@ -17,7 +17,7 @@ package struct Redundancy {
             (failuresTolerated, notes) = (nil, [])
             return
         }
-        let health = PartitionHealth(answers.cluster)
+        let health = PartitionHealth(answers)
         let topics = ((try? answers.topics.get()) ?? []).compactMap { topic in
             topic.partitions.filter { !$0.replicas.isEmpty }.map { $0.replicas.count - health.needed($0, topic) }.min()
                 .map { (name: topic.name, tolerated: $0) }
@@ -31,7 +31,8 @@ package struct Redundancy {
             \.self)
     }
 
-    private static func keys(_ ring: Ring) -> String? {
+    /// Why the keys tolerate no node failure, and the remedy; nil if they tolerate one.
+    package static func keys(_ ring: Ring) -> String? {
         guard ring.replicas <= ring.quorum else { return nil }
         let missing = 3 - ring.members.count
         let remedies = [

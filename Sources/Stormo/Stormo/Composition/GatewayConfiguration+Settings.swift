@@ -42,9 +42,7 @@ extension GatewayConfiguration {
         leafletDirectory = try settings.value(GatewaySettings.leaflet)
         chartDirectory = try settings.value(GatewaySettings.chart)
         drainMs = try settings.value(GatewaySettings.drain)
-        if let rate = try settings.optional(GatewaySettings.rate) {
-            rateLimit = RateLimit(perSecond: rate, burst: try settings.optional(GatewaySettings.burst) ?? rate)
-        }
+        rateLimit = try settings.globalRateLimit().map { RateLimit(perSecond: $0.rate, burst: $0.burst) }
         if let rate = try settings.optional(GatewaySettings.callerRate) {
             callerRateLimit = RateLimit(
                 perSecond: rate, burst: try settings.optional(GatewaySettings.callerBurst) ?? rate)

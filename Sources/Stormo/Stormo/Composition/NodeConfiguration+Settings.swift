@@ -48,7 +48,7 @@ extension NodeConfiguration {
             core.ring.bootstrapSearchMs = listen.isLoopback ? 1_000 : 2_500
         }
         divideMemory(try settings.memoryBudget(NodeSettings.memory))
-        core.replicationFactor = try settings.value(NodeSettings.replicationFactor)
+        core.replicationFactor = try settings.replicationFactor()
         core.virtualNodes = UInt16(clamping: try settings.value(NodeSettings.virtualNodes))
         core.operationTimeoutMs = try settings.value(NodeSettings.operationTimeout)
         core.clockDriftMaxMs = try settings.value(NodeSettings.clockDriftMax)

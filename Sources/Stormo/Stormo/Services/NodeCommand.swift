@@ -1,5 +1,6 @@
 import ArgumentParser
 import CommandKit
+import Logging
 import NodeShell
 import Settings
 import Telemetry
@@ -38,6 +39,9 @@ struct NodeCommand: AsyncParsableCommand {
             let configuration = try NodeConfiguration(
                 context.settings, credentials: credentials,
                 isThrowaway: context.environment[InternalVariables.throwaway] != nil)
+            if try context.settings.replicationFactor() == 2 {
+                logger.warning("a cluster with a replication factor of 2 tolerates no node failure: use 3")
+            }
             let node = StormoNode(configuration: configuration, logger: logger)
             let metrics = try ServiceRunner.metrics(context, credentials, logger, of: NodeInstance(context.settings)) {
                 let items = await node.statistics()?.items ?? []

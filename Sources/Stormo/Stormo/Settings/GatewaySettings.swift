@@ -82,15 +82,13 @@ enum GatewaySettings {
     static let drain = Setting.duration(
         .gateway, "drain", default: "1s", in: 0...600_000,
         "On shutdown: how long /ready fails before the gateway stops listening, so that load balancers turn to others.")
-    static let rate = Setting.number(
-        .gateway, "rate", default: nil, in: 0.01...10_000_000, unit: "a second",
-        aliases: [EnvironmentAlias("RL_GLOBAL_RATE")],
+    static let rate = Setting.limit(
+        "rate", from: 0.01, unit: "a second", alias: "RL_GLOBAL_RATE",
         "Calls that need a role and that the gateway answers per second; more get 429 with the time after which to try again. "
             + "Default: no limit."
     )
-    static let burst = Setting.number(
-        .gateway, "burst", default: nil, in: 1...10_000_000, unit: "requests",
-        aliases: [EnvironmentAlias("RL_GLOBAL_BURST")],
+    static let burst = Setting.limit(
+        "burst", from: 1, unit: "requests", alias: "RL_GLOBAL_BURST",
         "Requests that may come at once where rate limits them. Default: those of one second.")
     static let callerRate = Setting.number(
         .gateway, "caller-rate", default: nil, in: 0.01...10_000_000, unit: "a second",

@@ -37,11 +37,16 @@ enum NodeSettings {
         .node, "zone", default: "default", bytesMax: 255,
         "Failure domain of the node (rack, room, site). Replicas are spread over different zones when there are enough."
     )
+    static let replicasMax = 16
     static let replicationFactor = Setting.integer(
-        .node, "replication-factor", default: 3, in: 1...16, unit: "replicas",
+        .node, "replication-factor", default: 3, in: 1...replicasMax, unit: "replicas",
         aliases: [EnvironmentAlias("REPLICATION_FACTOR")],
         "Replicas of every key. Read when the cluster is bootstrapped; 'stormo ring set-replicas' changes it later. A "
             + "smaller cluster has as many replicas as nodes.")
+    static let replicationRatio = Setting.number(
+        .node, "replication-ratio", default: nil, in: 0...1, aliases: [EnvironmentAlias("REPLICATION_RATIO")],
+        "Replicas of every key as a share of the seeds, rounded. Ignored if it is 0 or node.replication-factor is given."
+    )
     static let virtualNodes = Setting.integer(
         .node, "virtual-nodes", default: 64, in: 1...1_024, unit: "tokens",
         aliases: [EnvironmentAlias("VIRTUAL_NODES")],
@@ -254,7 +259,8 @@ enum NodeSettings {
     static let all: [SettingDefinition] = [
         name.definition, instance.definition, listen.definition, advertise.definition, data.definition,
         restored.definition, acceptRollback.definition, bootstrapExpect.definition,
-        zone.definition, replicationFactor.definition, virtualNodes.definition, connectionsMax.definition,
+        zone.definition, replicationFactor.definition, replicationRatio.definition, virtualNodes.definition,
+        connectionsMax.definition,
         memory.definition, cacheBytes.definition, cacheItems.definition,
         journalSegmentBytes.definition, memtableBytes.definition, backlogBytes.definition, operationsMax.definition,
         watchesMax.definition, hintBytesMax.definition, hintAgeMax.definition, hintsPerSecond.definition,

@@ -1,5 +1,6 @@
 import ApplicationKit
 import CommandKit
+import Diagnosis
 import Gateway
 import NodeCore
 import NodeShell
@@ -197,6 +198,9 @@ final class Supervisor: Sendable {
         }
         if !run.shownAddresses, run.isReady, plan.state.gatewayPorts.allSatisfy({ Ports.answers($0) }) {
             run.shownAddresses = true
+            if let ring = client.cluster?.ring, ring.replicationFactor < 3, let note = Redundancy.keys(ring) {
+                run.line.print("warning: \(note)")
+            }
             for text in addresses { run.line.print(text) }
         }
         let status = status(&run)

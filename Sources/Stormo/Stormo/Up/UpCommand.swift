@@ -73,10 +73,7 @@ struct UpCommand: AsyncParsableCommand {
             state: state, directory: directory, applications: try settings.value(UpSettings.apps), balancer: balancer,
             isGiven: settings.isGiven)
         if let balancer {
-            let rate = try settings.optional(GatewaySettings.rate)
-            let limit = try rate.map { rate throws(ConfigurationError) in
-                (rate, try settings.optional(GatewaySettings.burst) ?? rate)
-            }
+            let limit = try settings.globalRateLimit().map { ($0.rate, $0.burst) }
             let text = balancer.configuration(ports: state.gatewayPorts, limit: limit)
             try Files.write(directory.balancerPath, Array(text.utf8))
         }
