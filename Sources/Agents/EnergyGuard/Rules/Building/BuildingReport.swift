@@ -87,9 +87,7 @@ package struct BuildingReport: Sendable {
             own.current = LoadProfile(floor: floor, quarters, isReversed: visit.isReversed, in: range.current)
             own.previous = LoadProfile(floor: floor, quarters, isReversed: visit.isReversed, in: range.previous)
             own.generates = own.generates || exported.contains { $0.kwh > 0 }
-            if visit.isReversed
-                || below == nil && visit.isBehindMeter && (own.current.isOfGenerator || own.previous.isOfGenerator)
-            {
+            if visit.isGenerator(isLeaf: below == nil, profiles: [own.current, own.previous]) {
                 own.output = (own.current.output, own.previous.output)
             }
         }

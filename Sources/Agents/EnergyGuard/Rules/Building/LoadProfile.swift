@@ -213,3 +213,10 @@ extension [QuarterEnergy] {
         return sum
     }
 }
+
+extension MeterTree.Visit {
+    /// Whether the meter measures a generator: the tree says so, or it is a last sub-meter with a generator's profile.
+    func isGenerator(isLeaf: Bool, profiles: [LoadProfile]) -> Bool {
+        isReversed || isLeaf && isBehindMeter && profiles.contains(where: \.isOfGenerator)
+    }
+}

@@ -46,7 +46,7 @@ package struct ConsumedEnergy: Sendable {
         own.exports = own.exports || meter.exported.contains { $0.kwh > 0 }
         guard own.exports || own.output != nil || visit.isReversed else { return meter.drawn }
         let dark = meter.drawn.filter { OffHours.isDark(hour: HourlyLoads.hour(atMs: $0.startMs, zone: zone)) }
-        if visit.isReversed || below == nil && visit.isBehindMeter && meter.isOfGenerator {
+        if visit.isGenerator(isLeaf: below == nil, profiles: [meter]) {
             own = Generation(output: meter.output, exports: true)
             return dark
         }
