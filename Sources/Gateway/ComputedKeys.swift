@@ -11,6 +11,8 @@ package protocol ComputedKeys: Sendable {
     func isStored(_ key: Key) async throws -> Bool
     /// The value of a computed key: JSON.
     func value(of key: Key) async throws -> [UInt8]
+    /// What a read returns for a stored key that is absent and another spelling of an existing one. Writes are not redirected.
+    func substitute(for key: Key) async throws -> [UInt8]?
     /// Throws when a value makes no sense to the application under a key that it reads.
     func check(_ value: [UInt8], for key: Key) throws(Problem)
 }
@@ -18,6 +20,8 @@ package protocol ComputedKeys: Sendable {
 extension ComputedKeys {
     /// Such keys are always computed.
     package func isStored(_ key: Key) async throws -> Bool { false }
+    /// No key has another spelling.
+    package func substitute(for key: Key) async throws -> [UInt8]? { nil }
     /// Everything makes sense.
     package func check(_ value: [UInt8], for key: Key) throws(Problem) {}
 }
@@ -27,7 +31,10 @@ extension [any ComputedKeys] {
     func mayCompute(_ key: Key) -> Bool { contains { $0.contains(key) } }
 
     /// The value of a computed key; nil for a stored one.
-    func value(of key: Key) async throws -> [UInt8]? { try await computing(key)?.value(of: key) }
+    func value(of key: Key) async throws -> [UInt8]? {
+        if let owner = try await computing(key) { return try await owner.value(of: key) }
+        return try await first { $0.contains(key) }?.substitute(for: key)
+    }
 
     /// Refuses what an application could not read.
     func check(_ value: [UInt8], for key: Key) throws(Problem) {

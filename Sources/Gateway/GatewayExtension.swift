@@ -21,8 +21,8 @@ package struct GatewayExtension: Sendable {
     package var recordKeys: [String: @Sendable (Record) -> Record] = [:]
     /// Appends its metrics to `/metrics`.
     package var metrics: (@Sendable (inout PrometheusText) -> Void)?
-    /// Returns its present problem for `/health`, without asking the cluster.
-    package var problem: (@Sendable () -> ApplicationProblem?)?
+    /// Each returns a present problem for `/health`, without asking the cluster.
+    package var problems: [@Sendable () -> ApplicationProblem?] = []
     /// Work that goes on as long as the gateway runs. It is cancelled at the end.
     package var background: [@Sendable () async -> Void] = []
 
@@ -30,7 +30,7 @@ package struct GatewayExtension: Sendable {
     package init() {}
 }
 
-/// The reason why an application cannot work. `/health` needs no token, so it must reveal no data.
+/// The reason why an application cannot work. `/health` needs no token, so it must reveal no stored value.
 package struct ApplicationProblem: Sendable, Hashable {
     package let kind: String
     package let text: String

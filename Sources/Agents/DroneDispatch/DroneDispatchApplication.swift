@@ -67,12 +67,14 @@ package enum DroneDispatchApplication: Application {
             alerts.write(to: &$0)
             dispatcher.write(to: &$0)
         }
-        addition.problem = { dispatcher.problem }
+        let unreadable = fleet.documents.unreadable
+        addition.problems = [{ dispatcher.problem }, { unreadable.problem(of: name, where: dispatcher.isFleetKey) }]
         addition.background = [
             { await statistics.run() }, { await history.run() }, { await dispatcher.run() },
             // Streams of missions use `lastCity`, and cannot wait for a read.
             { await every(ms: UInt64(fleet.settings.cityRememberedMs / 2)) { await fleet.refreshCity() } },
             { await alerts.followEvents() }, { await alerts.countOpenAlerts() },
+            { await unreadable.recheck(in: fleet.documents) },
         ]
         return addition
     }

@@ -51,7 +51,9 @@ package enum EnergyGuardApplication: Application {
         addition.recordKeys[EnergyTopics.readings] = ReadingKey.applied
         let migration = BatchMigration(cluster: gateway.client, logger: gateway.logger)
         addition.computedKeys = EnergyComputedKeys(energy: energy, migration: migration)
-        addition.background = [{ await migration.run() }]
+        let unreadable = energy.documents.unreadable
+        addition.problems = [{ unreadable.problem(of: name) }]
+        addition.background = [{ await migration.run() }, { await unreadable.recheck(in: energy.documents) }]
         return addition
     }
 }

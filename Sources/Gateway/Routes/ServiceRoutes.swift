@@ -22,7 +22,7 @@ struct ServiceRoutes {
 
     private func health(_ call: Call) async -> Response {
         var health = await services.health.health()
-        let problems = services.extensions.compactMap { $0.problem?() }
+        let problems = services.extensions.flatMap(\.problems).compactMap { $0() }
         if health.status == .ok, problems.contains(where: \.isDegrading) { health.status = .degraded }
         return Response.object(status: health.status == .unavailable ? .serviceUnavailable : .ok) {
             $0.member("status", health.status.rawValue)

@@ -12,6 +12,7 @@ package struct StreamSource: Sendable {
 
     /// What its events are about; nil if only `read:*:*` lets a client with grants see them.
     let subject: Subject?
+    private var shown: (@Sendable ([UInt8]) -> [UInt8])?
 
     /// The member of an event that names a resource, as a string or a number.
     package struct Subject: Sendable {
@@ -46,12 +47,19 @@ package struct StreamSource: Sendable {
         self.identity = identity
     }
 
+    /// The same source, with each record's JSON passed through `transform`.
+    package func showing(_ transform: @escaping @Sendable ([UInt8]) -> [UInt8]) -> StreamSource {
+        var source = self
+        source.shown = transform
+        return source
+    }
+
     /// A record as an event; nil for one whose value is not JSON.
     /// - Parameter findsResource: whether a client filters by grants, for which the value must be parsed.
     func event(of record: PositionedValue, findsResource: Bool) -> StreamRecord? {
         guard JSONCheck.isValid(record.value) else { return nil }
         return StreamRecord(
-            offset: record.offset, name: event, json: record.value, trace: record.trace,
+            offset: record.offset, name: event, json: shown?(record.value) ?? record.value, trace: record.trace,
             resource: findsResource ? subject?.name(in: record.value) : nil)
     }
 

@@ -67,7 +67,8 @@ struct FleetDocumentTests {
         let bytes = StoredJSON.encode(DroneDocument(idle))
         #expect(
             try members(bytes) == [
-                "altitude", "at_charge", "battery", "delivery_id", "heading", "id", "position", "speed", "status",
+                "altitude", "at_charge", "battery", "delivery_id", "heading", "id", "pos", "position", "speed",
+                "status",
                 "type", "updated_at",
             ])
         #expect(try Drone.decode(bytes, at: Key("k")) == idle)

@@ -274,7 +274,12 @@ extension ProcessTests {
                     + #""per_floor":{"1":{"kw":5}}}"#
                 #expect(try await http.call("PUT", "/admin/thresholds", wanted).status == 401)
                 let put = try await guarded.call("PUT", "/admin/thresholds", wanted, headers: ["If-Match": tag])
-                let sent = try JSON(Array(wanted.utf8))
+                let others = #""corrente_max":30,"tensione_max":252,"delta_kwh_max":0.2"#
+                let shown = [9, 5].reduce(wanted) {
+                    $0.replacing(
+                        #""kw":\#($1)"#, with: #""kw":\#($1),"kw_max":\#($1),\#(others),"as_read":[\#($1),30,252,0.2]"#)
+                }
+                let sent = try JSON(Array(shown.utf8))
                 #expect(put.status == 200 && put.json == sent, "\(put)")
                 #expect(
                     try await guarded.call("PUT", "/admin/thresholds", wanted, headers: ["If-Match": tag]).status == 412

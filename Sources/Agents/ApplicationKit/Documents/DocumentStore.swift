@@ -22,6 +22,9 @@ package struct DocumentStore: Sendable {
     /// The result of a change's body, and the response to its last write, which is nil if it wrote nothing.
     package typealias Outcome<Result> = (result: Result, written: WriteAnswer?)
 
+    /// The damaged documents that were skipped.
+    package let unreadable = UnreadableDocuments()
+
     private let cluster: any ApplicationCluster
     private let limits: Limits
     private let refusesDamage: Bool
@@ -77,6 +80,8 @@ package struct DocumentStore: Sendable {
         do throws(DocumentError) { return try Document.decode(bytes, at: key) } catch {
             if error.isLaterVersion { throw .laterVersion(key) }
             if refusesDamage { throw .refused(.invalid, error.description) }
+            guard Document.isExpected(at: key) else { return nil }
+            unreadable.record(key) { (try? Document.decode($0, at: key)) != nil }
             logger.warning(
                 "skipped a stored document that cannot be read",
                 metadata: ["key": "\(key)", "error": "\(error.problem)"])

@@ -12,11 +12,16 @@ package protocol StoredDocument: Sendable {
     init(storedBytes: [UInt8]) throws
     /// The value of the key. Throws for a number that is not finite.
     func storedBytes() throws -> [UInt8]
+    /// False for a key that a scan meets but other programs own. Its value is not damaged if it is something else.
+    static func isExpected(at key: Key) -> Bool
 }
 
 extension StoredDocument {
     /// The first format.
     package static var formatVersion: Int { 1 }
+
+    /// Every key that is read as this type must hold one.
+    package static func isExpected(at key: Key) -> Bool { true }
 
     /// Parses a key's value. The error tells a later format from damage.
     package static func decode(_ bytes: [UInt8], at key: Key) throws(DocumentError) -> Self {

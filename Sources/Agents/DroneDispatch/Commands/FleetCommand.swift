@@ -129,4 +129,9 @@ private struct FleetReport: Encodable, Sendable {
 
 extension DroneStatus: ExpressibleByArgument {}
 extension DroneClass: ExpressibleByArgument {}
-extension DeliveryStatus: ExpressibleByArgument {}
+extension DeliveryStatus: ExpressibleByArgument {
+    /// Also accepts the original's spelling.
+    package init?(argument: String) {
+        self.init(rawValue: argument == OriginalFleet.inFlight ? Self.inFlight.rawValue : argument)
+    }
+}

@@ -141,19 +141,23 @@ extension Schema {
         ]
     ).named("NoFlyArea")
 
-    static let city = object([
-        .required(
-            "bounds",
-            object([
-                .required("min_lat", number), .required("min_lon", number), .required("max_lat", number),
-                .required("max_lon", number),
-            ])), .required("zones", list(object(namedPolygon).named("Area"))),
-        .required(
-            "charge_points",
-            list(object([.required("id", text), .required("position", position), .optional("places", count)]))),
-        .required(
-            "no_fly", list(noFlyArea), "The areas that routes avoid now, with one item for each part of an area."),
-        .optional("upcoming", list(noFlyArea), "The areas that come into force later."),
-        .optional("changes_at", moment, "When the next area comes into force or ends."),
-    ]).named("City")
+    static let city = object(
+        [
+            .required(
+                "bounds",
+                object(
+                    [
+                        .required("min_lat", number), .required("min_lon", number), .required("max_lat", number),
+                        .required("max_lon", number),
+                    ] + OriginalFleet.edgeMembers)),
+            .required("zones", list(object(namedPolygon + OriginalFleet.zoneMembers).named("Area"))),
+            .required(
+                "charge_points",
+                list(object([.required("id", text), .required("position", position), .optional("places", count)]))),
+            .required(
+                "no_fly", list(noFlyArea), "The areas that routes avoid now, with one item for each part of an area."),
+            .optional("upcoming", list(noFlyArea), "The areas that come into force later."),
+            .optional("changes_at", moment, "When the next area comes into force or ends."),
+        ] + OriginalFleet.gridMembers
+    ).named("City")
 }

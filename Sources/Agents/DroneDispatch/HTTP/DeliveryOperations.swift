@@ -1,3 +1,4 @@
+import ApplicationKit
 import DroneDispatchRules
 import Gateway
 import HTTPTypes
@@ -37,7 +38,11 @@ extension Operation {
         Operation(
             "listDeliveries", .deliveries, "Lists deliveries, newest first.",
             parameters: deliveryFilters + [.limit(limits), .cursor],
-            answers: [.json(.page(of: .delivery, [.required("count", .count, "Items on this page.")]))])
+            answers: [
+                .json(
+                    .page(
+                        of: .delivery, [.required("count", .count, "Items on this page."), UnreadableDocuments.member]))
+            ])
     }
 
     static let exportDeliveries = Operation(

@@ -56,7 +56,7 @@ struct DeliveryRoutes {
     private func deliveries(_ call: Call) async throws -> Response {
         let limits = gateway.configuration.limits
         let limit = try call.query.integer("limit", in: 1...limits.pageMax) ?? limits.pageDefault
-        let status = try call.query.word("status", DeliveryStatus.self)
+        let status = try call.query.deliveryStatus()
         let cursor = try PageCursor.place(.deliveries, in: call.query).map { String(decoding: $0, as: UTF8.self) }
         let page = try await fleet.deliveries(
             cursor: cursor, limit: limit, statuses: status.map { [$0] }, reference: call.query["reference"])
@@ -65,11 +65,12 @@ struct DeliveryRoutes {
             $0.name("items")
             $0.array { for delivery in page.deliveries { $0.raw(Self.document(delivery.value)) } }
             $0.member("next_cursor", page.nextCursor.map { PageCursor.text(.deliveries, Array($0.utf8)) })
+            fleet.documents.unreadable.write(to: &$0, prefix: FleetNames.deliveryPrefix)
         }
     }
 
     private func export(_ call: Call) async throws -> Response {
-        let (status, reference) = (try call.query.word("status", DeliveryStatus.self), call.query["reference"])
+        let (status, reference) = (try call.query.deliveryStatus(), call.query["reference"])
         return .download(named: "deliveries.csv", type: "text/csv; charset=utf-8") { [fleet] send in
             try await fleet.exportDeliveries(status: status, reference: reference, to: send)
         }

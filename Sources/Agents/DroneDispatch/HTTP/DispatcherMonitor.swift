@@ -33,6 +33,12 @@ final class DispatcherMonitor<Cluster: ApplicationCluster>: Sendable {
             ?? state.withLock { $0.problem }
     }
 
+    /// Without a dispatcher, the fleet's prefixes may hold another program's keys. Only an order's id then proves the owner.
+    func isFleetKey(_ key: Key) -> Bool {
+        hasDispatcher == true
+            || DeliveryID.timeMs(of: String(key.description.trimmingPrefix(FleetNames.deliveryPrefix))) != nil
+    }
+
     func write(to text: inout PrometheusText) {
         guard let hasDispatcher else { return }
         let name = "stormo_fleet_has_dispatcher"

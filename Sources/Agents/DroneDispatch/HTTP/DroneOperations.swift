@@ -1,3 +1,4 @@
+import ApplicationKit
 import DroneDispatchRules
 import Gateway
 import HTTPTypes
@@ -15,7 +16,11 @@ extension Operation {
             parameters: [
                 .query("status", .words(DroneStatus.self)), .query("type", .words(DroneClass.self)), .limit(limits),
                 .cursor,
-            ], answers: [.json(.page(of: .drone, [.required("count", .count, "Items on this page.")]))])
+            ],
+            answers: [
+                .json(
+                    .page(of: .drone, [.required("count", .count, "Items on this page."), UnreadableDocuments.member]))
+            ])
     }
 
     static let readDrone = Operation(
@@ -27,7 +32,7 @@ extension Operation {
             "Changing the status of a `busy` drone ends its mission. The delivery is reassigned, or fails if the parcel is on board.",
         body: .closed([
             .optional("status", .words(DroneStatus.self), "Any status except `busy`."), .optional("battery", .percent),
-            .optional("position", .position),
+            .optional("position", .position), OriginalFleet.positionMember,
             .optional("grounded", .flag, "Keeps the drone out of service until it is set to false."),
         ]).example(#"{"grounded":true}"#), answers: [.json(.drone), noDrone, damaged])
 
@@ -156,7 +161,7 @@ extension Schema {
         .required("id", text), .required("type", words(DroneClass.self)), .required("status", words(DroneStatus.self)),
         .required("battery", percent, "An estimate if `battery_unknown` is set; 0 if the level was never known."),
         .optional("battery_unknown", flag, "The vehicle's last report had no battery level."),
-        .required("position", position),
+        .required("position", position), OriginalFleet.positionMember,
         .optional("altitude", number, "Metres above ground."),
         .optional("heading", number, "Degrees clockwise from north."),
         .optional("speed", number, "Metres per second."), .optional("delivery_id", text.orNull),

@@ -54,9 +54,12 @@ struct DroneRoutes {
             let page = try await gateway.client.scan(
                 readable, base: Array(FleetNames.dronePrefix.utf8), after: after, limit: limit - items.count)
             for item in page.items {
-                guard case .value(let bytes) = item.cell.content,
-                    let drone = try? Drone(storedBytes: bytes),
-                    status.map({ $0 == drone.status }) ?? true, type.map({ $0 == drone.type }) ?? true
+                guard case .value(let bytes) = item.cell.content else { continue }
+                guard let drone = try? Drone(storedBytes: bytes) else {
+                    fleet.documents.unreadable.record(item.key, isReadable: Drone.readability(at: item.key))
+                    continue
+                }
+                guard status.map({ $0 == drone.status }) ?? true, type.map({ $0 == drone.type }) ?? true
                 else { continue }
                 items.append(bytes)
             }
@@ -69,6 +72,9 @@ struct DroneRoutes {
             $0.name("items")
             $0.array { for item in items { $0.raw(item) } }
             $0.member("next_cursor", next.map { PageCursor.text(.drones, $0) })
+            fleet.documents.unreadable.write(to: &$0, prefix: FleetNames.dronePrefix) {
+                call.identity.may(.read, .drone, $0)
+            }
         }
     }
 
@@ -88,7 +94,7 @@ struct DroneRoutes {
         var patch = DronePatch()
         patch.status = body.given("status")?.word(DroneStatus.self)
         patch.battery = body.given("battery")?.number
-        patch.position = body.given("position")?.position
+        patch.position = body.given(body.positionName)?.position
         patch.isGrounded = body.given("grounded")?.flag
         return .json(StoredJSON.encode(DroneDocument(try await fleet.patchDrone(id, patch).value)))
     }
@@ -102,8 +108,9 @@ extension Call {
     /// The body of a request that places a drone. A `position` outside the city's bounds is refused with the schema's errors.
     func fields(withinCityOf fleet: FleetStore<StormoClient>) async throws -> BodyValue {
         var review = reviewBody()
-        if let position = review.valid.given("position")?.position, try await !fleet.zones().bounds.contains(position) {
-            review.add("position", "lies outside the city's bounds, see /zones")
+        let name = review.valid.positionName
+        if let position = review.valid.given(name)?.position, try await !fleet.zones().bounds.contains(position) {
+            review.add(name, "lies outside the city's bounds, see /zones")
         }
         return try review.accept()
     }

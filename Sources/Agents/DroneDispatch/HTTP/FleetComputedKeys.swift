@@ -17,6 +17,8 @@ struct FleetComputedKeys: ComputedKeys {
     func contains(_ key: Key) -> Bool { key == FleetNames.dronesIndex || key == Self.deliveriesIndex }
 
     func check(_ value: [UInt8], for key: Key) throws(Problem) {
+        suspect(Delivery.self, value, at: key)
+        suspect(Drone.self, value, at: key)
         guard key == FleetNames.zonesConfig else { return }
         // An edited `no_fly` would have no effect beside `version`, and the areas in `upcoming` would be lost.
         if let root = try? JSONValue(parsing: value), root["version"] != nil || root["upcoming"] != nil {
@@ -28,6 +30,13 @@ struct FleetComputedKeys: ComputedKeys {
         } catch {
             throw .invalidBody([FieldError(field: "value", detail: "\(error)")])
         }
+    }
+
+    /// Any value may be written under these keys, but `/health` reports an unreadable one before a list meets it.
+    private func suspect<Value: FleetDocument>(_ type: Value.Type, _ value: [UInt8], at key: Key) {
+        guard key.bytes.starts(with: Value.keyPrefix.utf8) else { return }
+        let isReadable = Value.readability(at: key)
+        if !isReadable(value) { fleet.documents.unreadable.suspect(key, isReadable: isReadable) }
     }
 
     func value(of key: Key) async throws -> [UInt8] {

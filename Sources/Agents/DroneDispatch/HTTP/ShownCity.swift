@@ -11,6 +11,9 @@ final class ShownCity: Sendable {
         let json: [UInt8]
     }
 
+    /// Part of the tag, so that a response cached before an upgrade is replaced when fields were added.
+    private static let form = 2
+
     private let isSimplified: Bool
     private let last = Mutex<(document: StoredCity, validMs: Range<Int64>, encoded: Encoded)?>(nil)
 
@@ -25,9 +28,9 @@ final class ShownCity: Sendable {
         }
         let city = try await city()
         let untilMs = max(atMs, city.nextChangeMs ?? .max)
-        let hash = XXH64.hash(StoredJSON.encode(document) + Array("\(untilMs) \(isSimplified)".utf8))
+        let hash = XXH64.hash(StoredJSON.encode(document) + Array("\(untilMs) \(isSimplified) \(Self.form)".utf8))
         let encoded = Encoded(
-            tag: Hex.fixed(hash), json: StoredJSON.encode(ZonesConfig(city, isSimplified: isSimplified)))
+            tag: Hex.fixed(hash), json: StoredJSON.encode(OriginalFleet.Zones(city, isSimplified: isSimplified)))
         last.withLock { $0 = (document, atMs..<untilMs, encoded) }
         return encoded
     }

@@ -10,7 +10,7 @@ enum DroneSimulatorAgent: Agent {
     static let ownSettings = [drones.definition, tick.definition]
 
     fileprivate static let drones = Setting.integer(
-        .fleet, "drones", default: 60, in: 1...100_000, unit: "drones",
+        .fleet, "drones", default: 60, in: 1...100_000, unit: "drones", aliases: [OriginalFleet.poolSize],
         "Drones that the simulator registers when the cluster has none. Otherwise it flies those that exist.")
     fileprivate static let tick = Setting.duration(
         .fleet, "tick", default: "1s", in: 50...60_000, unit: "ms",

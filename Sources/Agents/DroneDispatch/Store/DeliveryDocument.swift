@@ -92,7 +92,7 @@ extension Delivery: FleetDocument {
 extension FieldReader {
     fileprivate mutating func delivery() -> Delivery? {
         let id = text("id")
-        let status = word("status", DeliveryStatus.self)
+        let status = deliveryStatus()
         let (origin, destination) = (point("origin"), point("destination"))
         let weight = number("weight")
         let timestampMs = moment("timestamp")

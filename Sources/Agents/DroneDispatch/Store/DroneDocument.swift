@@ -57,6 +57,7 @@ package struct DroneDocument: Sendable, Hashable {
             if let mission = drone.mission { $0.member(mission) }
             if drone.needsClearance { $0.member("needs_clearance", true) }
             if let limit = drone.payloadLimitKg { $0.member("payload_kg", limit) }
+            $0.member(OriginalFleet.position, drone.position)
             $0.member("position", drone.position)
             if drone.isQueued { $0.member("queued", true) }
             if let rates = drone.rates { $0.member(rates) }
@@ -196,7 +197,7 @@ extension FieldReader {
         let status = word("status", DroneStatus.self)
         let battery = number("battery")
         if let battery, !(0...100).contains(battery) { add("battery", "expected 0 to 100, found \(battery)") }
-        let position = point("position")
+        let position = point(positionName)
         let mission = has("mission") && has("delivery_id") ? self.mission() : nil
         guard let id, let type, let status, let battery, let position else { return nil }
         var drone = Drone(

@@ -11,6 +11,8 @@ protocol FleetDocument: StoredDocument {
 
 extension FleetDocument {
     var key: Key { Key(Self.keyPrefix + id) }
+
+    static func readability(at key: Key) -> UnreadableDocuments.Test { { (try? decode($0, at: key))?.key == key } }
 }
 
 extension Versioned where Value: FleetDocument {

@@ -160,13 +160,17 @@ package final class FleetStore<Cluster: ApplicationCluster>: Sendable {
     /// Returns a drone or a delivery; nil if the key is absent.
     func read<Value: FleetDocument>(_ key: Key) async throws(FleetStoreError) -> Versioned<Value>? {
         guard let stored = try await get(key) else { return nil }
-        do { return try Versioned(stored, at: key) } catch { throw .damaged(error) }
+        do { return try Versioned(stored, at: key) } catch {
+            documents.unreadable.record(key, isReadable: Value.readability(at: key))
+            throw .damaged(error)
+        }
     }
 
     /// Parses a listed document; nil, with a warning, if it cannot be read.
     func readable<Value: FleetDocument>(_ stored: VersionedValue?, at key: Key) -> Versioned<Value>? {
         guard let stored else { return nil }
         do { return try Versioned(stored, at: key) } catch {
+            documents.unreadable.record(key, isReadable: Value.readability(at: key))
             warn(error)
             return nil
         }

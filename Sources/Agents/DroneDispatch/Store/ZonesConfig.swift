@@ -55,7 +55,7 @@ package struct ZonesConfig: Encodable, Sendable, Hashable {
     /// When the next area comes into force or ends.
     package var changesAt: Moment?
 
-    private enum CodingKeys: String, CodingKey {
+    enum CodingKeys: String, CodingKey {
         case bounds, zones, upcoming
         case chargePoints = "charge_points"
         case noFly = "no_fly"

@@ -2,6 +2,7 @@ import ApplicationKit
 import ArgumentParser
 import CommandKit
 import EnergyGuardRules
+import FoundationEssentials
 import Settings
 
 /// `stormo energy backfill`.
@@ -52,6 +53,7 @@ struct EnergyBackfillCommand: AsyncParsableCommand {
             Console.error("\(lines.bad + lines.missing) lines of the file are skipped")
         }
         let numbers = try series.flatMap { try Self.floors(of: $0, wanted: floors == nil ? nil : given) } ?? given
+        let history = try OriginalEnergy.history(of: numbers, environment: ProcessInfo.processInfo.environment)
         let report = try await EnergySession(flags).run { store in
             let nowMs = EnergyTime.nowMs()
             var source: any PastReadings
@@ -60,7 +62,7 @@ struct EnergyBackfillCommand: AsyncParsableCommand {
             } else {
                 // A second run has the same timestamps, so its readings do not fall between those of the first.
                 let fromMs = (nowMs - spanMs) / everyMs * everyMs
-                source = SyntheticReadings(floors: numbers, fromMs: fromMs, nowMs: nowMs, everyMs: everyMs)
+                source = SyntheticReadings(history, floors: numbers, fromMs: fromMs, nowMs: nowMs, everyMs: everyMs)
             }
             var line = LiveLine(isPatient: true)
             defer { line.clear() }
@@ -122,8 +124,8 @@ private struct SyntheticReadings: PastReadings {
     private var simulator: MeterSimulator<SystemRandomNumberGenerator>
     private let nowMs: Int64
 
-    init(floors: [Int], fromMs: Int64, nowMs: Int64, everyMs: Int64) {
-        var settings = SimulatorSettings()
+    init(_ history: SimulatorSettings, floors: [Int], fromMs: Int64, nowMs: Int64, everyMs: Int64) {
+        var settings = history
         settings.intervalMs = everyMs
         settings.anomalyRate = 0
         simulator = MeterSimulator(

@@ -11,7 +11,7 @@ enum DetectorAgent: Agent {
     static let settings = EnergyGuardSettings.shared + ownSettings
     static let ownSettings =
         [cooldown.definition, remind.definition, thresholds.definition, statePause.definition, dryRun.definition]
-        + Notifier.settings
+        + [OriginalEnergy.pollSeconds.definition] + Notifier.settings
 
     static let cooldown = Setting.duration(
         .energy, "cooldown", default: "30s", in: 0...86_400_000,

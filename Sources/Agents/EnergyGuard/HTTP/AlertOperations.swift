@@ -1,23 +1,28 @@
+import ApplicationKit
 import EnergyGuardRules
 import Gateway
 import HTTPTypes
 
 extension Schema {
-    fileprivate static func thresholds(_ rules: EnergySettings) -> Schema { ThresholdsDocument.schema(rules.reading) }
+    static func thresholds(_ rules: EnergySettings) -> Schema {
+        ThresholdsDocument.schema(rules.reading, adding: OriginalEnergy.limitMembers)
+    }
 
-    fileprivate static let alert = object([
-        .required("id", text), .required("piano", count, "The floor."), .required("type", words(AlertType.self)),
-        .required("metric", text), .required("value", number), .optional("threshold", number),
-        .optional("expected", object([.required("low", number), .required("high", number)])),
-        .optional("score", number, "How unusual the value is."), .required("severity", words(AlertSeverity.self)),
-        .required("timestamp", moment), .required("read", flag), .optional("acknowledged_by", text),
-        .optional("state", words(AlertDocument.State.self)), .optional("resolved_at", moment),
-        .optional("readings", list(object([.required("timestamp", moment), .required("value", number)]))),
-        .optional("anomaly", words(AnomalyKind.self), "The kind of anomaly."), .optional("silenced", flag),
-        .optional(
-            "phases", list(words(PhaseName.self)), "The phases beyond their limit. `value` is the worst of them."),
-        .optional("waste", WasteDocument.schema),
-    ]).named("Alert")
+    fileprivate static let alert = object(
+        [
+            .required("id", text), .required("piano", count, "The floor."), .required("type", words(AlertType.self)),
+            .required("metric", text), .required("value", number), .optional("threshold", number),
+            .optional("expected", object([.required("low", number), .required("high", number)])),
+            .optional("score", number, "How unusual the value is."), .required("severity", words(AlertSeverity.self)),
+            .required("timestamp", moment), .required("read", flag), .optional("acknowledged_by", text),
+            .optional("state", words(AlertDocument.State.self)), .optional("resolved_at", moment),
+            .optional("readings", list(object([.required("timestamp", moment), .required("value", number)]))),
+            .optional("anomaly", words(AnomalyKind.self), "The kind of anomaly."), .optional("silenced", flag),
+            .optional(
+                "phases", list(words(PhaseName.self)), "The phases beyond their limit. `value` is the worst of them."),
+            .optional("waste", WasteDocument.schema),
+        ] + OriginalEnergy.alertMembers
+    ).named("Alert")
 
     fileprivate static func silence(_ rules: EnergySettings) -> Schema {
         object([.required("id", text)] + SilenceDocument.members(rules)).named("Silence")
@@ -59,7 +64,8 @@ extension Operation {
 
     static let broadcast = Operation(
         "broadcast", .alerts, "Accepts an alert from another system.",
-        details: "The body is an alert plus `_token`, the broadcast token from the gateway's configuration.",
+        details: "The body is an alert plus `_token`, the broadcast token from the gateway's configuration. "
+            + "The original detector's body with `eventi` is accepted too.",
         body: .object([.required("_token", .text)] + AlertDocument.reportMembers),
         answers: [
             .json(
@@ -77,7 +83,14 @@ extension Operation {
                 .query("unread", .flag), .query("piano", .floor(rules), "The floor."),
                 .query("type", .words(AlertType.self)), .query("exclude_type", .words(AlertType.self)),
                 .query("state", .words(AlertDocument.State.self)),
-            ], answers: [.json(.counted(.alert))])
+            ],
+            answers: [
+                .json(
+                    .object([
+                        .required("count", .count), .required("items", .list(.alert)),
+                        .optional("total", .count, "Another name of `count`."), UnreadableDocuments.member,
+                    ]))
+            ])
     }
 
     static let readNotification = Operation(
@@ -92,7 +105,13 @@ extension Operation {
             "markRead", .alerts, "Marks alerts as read. Unknown ids are ignored.",
             body: .closed([.required("ids", .list(.text, 0...limits.pageMax))]).example(
                 #"{"ids":["1:1772440200:kw_over"]}"#), idempotencyKey: .isRepeatable,
-            answers: [.json(.object([.required("updated", .count, "How many of them were unread.")]))])
+            answers: [
+                .json(
+                    .object([
+                        .required("updated", .count, "How many of them were unread."),
+                        .optional("unread", .count, "The unread alerts that remain."),
+                    ]))
+            ])
     }
 
     static let acknowledge = Operation(

@@ -32,7 +32,7 @@ struct AlertRoutes {
             }
             guard case .number(let revision)? = document["revision"] else { return id }
             return "\(id) \(revision.text)"
-        }
+        }.showing(OriginalEnergy.shown(alert:))
     ]
 
     private var limits: ReadingLimits { energy.settings.rules.reading }
@@ -44,13 +44,17 @@ struct AlertRoutes {
         guard case .string(let sent)? = call.json["_token"], ConstantTime.areEqual(sent, token) else {
             throw Problem(.forbidden, "forbidden", "The broadcast token is missing or wrong", "send it as \"_token\"")
         }
-        let alert = try AlertDocument.parse(call.json, nowMs: EnergyTime.nowMs(), limits: limits)
-        let raised = try await energy.raise(alert)
+        let nowMs = EnergyTime.nowMs()
+        let alerts = try OriginalEnergy.reports(in: call.json, nowMs: nowMs).map {
+            try AlertDocument.parse($0, nowMs: nowMs, limits: limits)
+        }
+        var raised: [RaisedAlerts] = []
+        for alert in alerts { raised.append(try await energy.raise(alert)) }
         return Response.object(status: .accepted) {
-            $0.member("id", alert.id)
-            $0.member("published", raised.published.count)
-            $0.member("suppressed", raised.suppressed)
-            $0.member("repeated", raised.repeated)
+            $0.member("id", alerts[0].id)
+            $0.member("published", raised.flatMap(\.published).count)
+            $0.member("suppressed", raised.map(\.suppressed).reduce(0, +))
+            $0.member("repeated", raised.map(\.repeated).reduce(0, +))
         }
     }
 }

@@ -1,15 +1,17 @@
+import ApplicationKit
 import Gateway
 import JSON
 import StormoClient
 import Wire
 
-/// `energy:p1:index` and the like: the times of a floor's newest readings, newest last, at most 500. And `energy:p1:latest` of floors
+/// `energy:p1:index` and the like: the times of a floor's newest readings, newest last. And `energy:p1:latest` of floors
 /// whose newest readings are stored together.
 struct EnergyComputedKeys: ComputedKeys {
     let energy: EnergyStore
     let migration: BatchMigration
 
     func contains(_ key: Key) -> Bool {
+        if OriginalEnergy.storedPrefix(of: key) != nil { return true }
         guard key.bytes.starts(with: "energy:p".utf8) else { return false }
         return Self.floor(of: key, ending: ":index") != nil || Self.floor(of: key, ending: ":latest") != nil
             || migration.isPending && Self.moment(of: key) != nil
@@ -17,12 +19,26 @@ struct EnergyComputedKeys: ComputedKeys {
 
     /// A reading is always stored: one that is still in a batch moves to its key first.
     func isStored(_ key: Key) async throws -> Bool {
+        if OriginalEnergy.storedPrefix(of: key) != nil { return true }
         if let (floor, ms) = Self.moment(of: key) {
             try await migration.migrate(floor: floor, atMs: ms)
             return true
         }
         guard let floor = Self.floor(of: key, ending: ":latest") else { return false }
         return try await energy.latestFromPage(floor: floor) == nil
+    }
+
+    func substitute(for key: Key) async throws -> [UInt8]? {
+        guard let prefix = OriginalEnergy.storedPrefix(of: key), try await energy.documents.value(at: key) == nil else {
+            return nil
+        }
+        var pages = KeyPages(energy.cluster, prefix: prefix)
+        while let items = try await pages.next(limit: 1) {
+            if let value = items.first.flatMap({ VersionedValue($0.cell) })?.value {
+                return JSONCheck.isValid(value) ? value : nil
+            }
+        }
+        return nil
     }
 
     func value(of key: Key) async throws -> [UInt8] {

@@ -1,3 +1,4 @@
+import ApplicationKit
 import EnergyGuardRules
 import Gateway
 import HTTPTypes
@@ -35,7 +36,16 @@ struct NotificationRoutes {
         wanted.excludedType = try call.query.word("exclude_type", AlertType.self)?.rawValue
         wanted.state = try call.query.word("state", AlertDocument.State.self)
         let alerts = try await energy.notifications(limit: limit, wanted)
-        return Response.list(try alerts.map { try $0.encoded() })
+        let items = try alerts.map { try OriginalEnergy.shown($0) }
+        return Response.object {
+            $0.member("count", items.count)
+            $0.member("total", items.count)
+            $0.name("items")
+            $0.array { for item in items { $0.raw(item) } }
+            energy.documents.unreadable.write(to: &$0, prefix: EnergyKeys.alertsPrefix) { id in
+                AlertID(id).map { call.identity.may(.read, .floor, String($0.piano)) } ?? false
+            }
+        }
     }
 
     private func notification(_ call: Call) async throws -> Response {
@@ -44,7 +54,7 @@ struct NotificationRoutes {
         else {
             throw Problem.notFound("notification", "there is no notification \(id)")
         }
-        return .json(try alert.encoded())
+        return .json(try OriginalEnergy.shown(alert))
     }
 
     private func unreadCount(_ call: Call) async throws -> Response {
@@ -54,7 +64,11 @@ struct NotificationRoutes {
 
     private func markRead(_ call: Call) async throws -> Response {
         let updated = try await energy.markRead(ids: call.fields()["ids"].elements.map(\.text))
-        return Response.object { $0.member("updated", updated) }
+        let unread = try? await energy.unreadCount()
+        return Response.object {
+            $0.member("updated", updated)
+            if let unread { $0.member("unread", unread) }
+        }
     }
 
     private func acknowledge(_ call: Call) async throws -> Response {
@@ -62,6 +76,6 @@ struct NotificationRoutes {
         guard let alert = try await energy.acknowledge(id: id, by: call.identity.name) else {
             throw Problem.notFound("notification", "there is no notification \(id)")
         }
-        return .json(try alert.encoded())
+        return .json(try OriginalEnergy.shown(alert))
     }
 }

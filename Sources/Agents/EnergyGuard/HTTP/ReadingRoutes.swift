@@ -1,3 +1,4 @@
+import ApplicationKit
 import EnergyGuardRules
 import Gateway
 import HTTPTypes
@@ -53,7 +54,12 @@ struct ReadingRoutes {
             floor: floor, limit: limit, sinceMs: try call.query.moment("since") ?? call.query.moment("from"),
             untilMs: try call.query.moment("until") ?? call.query.moment("to"))
         let items = readings.map { $0.encoded() }
-        return Response.list(items)
+        return Response.object(capacity: 64 + items.count * 192) {
+            $0.member("count", items.count)
+            $0.name("items")
+            $0.array { for item in items { $0.raw(item) } }
+            energy.documents.unreadable.write(to: &$0, prefix: EnergyKeys.floorPrefix(floor))
+        }
     }
 }
 
@@ -86,6 +92,12 @@ extension Operation {
             details:
                 "The list is empty for a floor that has not reported. A floor whose history is not kept returns only its latest reading.",
             parameters: [.floor(rules), .limit(limits)] + Parameter.span,
-            answers: [.json(.counted(.reading(rules))), .noFloor])
+            answers: [
+                .json(
+                    .object([
+                        .required("count", .count), .required("items", .list(.reading(rules))),
+                        UnreadableDocuments.member,
+                    ])), .noFloor,
+            ])
     }
 }

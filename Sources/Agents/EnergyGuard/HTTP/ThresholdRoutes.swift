@@ -21,7 +21,7 @@ struct ThresholdRoutes {
                 .get, "/admin/thresholds", .client, .readThresholds(energy.settings.rules),
                 touches: .all(.read, .floor), thresholds),
             Route(
-                .put, "/admin/thresholds", .admin, .setThresholds(energy.settings.rules),
+                .put, "/admin/thresholds", .admin, Operation.setThresholds(energy.settings.rules).checkedByHandler,
                 touches: .closed, setThresholds),
             Route(
                 .get, "/floors/{n}/proposed-limits", .client, .proposeLimits(energy.settings.rules),
@@ -36,7 +36,7 @@ struct ThresholdRoutes {
         if let header = call.header(.ifNoneMatch), EntityTag.isNamed(tag, in: header) {
             return Response(status: .notModified, headers: headers)
         }
-        return .json(try ThresholdsDocument(thresholds).encoded(), headers: headers)
+        return .json(try OriginalEnergy.shown(thresholds), headers: headers)
     }
 
     private func propose(_ call: Call) async throws -> Response {
@@ -69,7 +69,11 @@ struct ThresholdRoutes {
     }
 
     private func setThresholds(_ call: Call) async throws -> Response {
-        let thresholds = Thresholds(try call.fields())
+        var json = call.json
+        if OriginalEnergy.hasLimitNames(json) {
+            json = try OriginalEnergy.translated(limits: json, current: await energy.thresholds().thresholds)
+        }
+        let thresholds = Thresholds(try BodyReview(json, against: .thresholds(energy.settings.rules)).accept())
         var condition = try WriteCondition(call)
         // Whoever read the defaults and changes them expects that nobody has set any.
         if condition == .version(Self.unsetVersion) { condition = .absent }
@@ -78,7 +82,7 @@ struct ThresholdRoutes {
         }
         call.logger.notice("thresholds changed", metadata: ["by": "\(call.identity.name)"])
         return .json(
-            try ThresholdsDocument(thresholds).encoded(),
+            try OriginalEnergy.shown(thresholds),
             headers: answer.version.map { [.eTag: EntityTag.quoted($0.description)] } ?? [:])
     }
 }

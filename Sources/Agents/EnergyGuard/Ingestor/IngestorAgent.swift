@@ -7,7 +7,7 @@ enum IngestorAgent: Agent {
     static let name = "ingestor"
     static let summary = "Write readings into each floor's latest and history."
     static let settings = EnergyGuardSettings.shared + ownSettings
-    static let ownSettings = [keptFloors.definition, ingestDelay.definition]
+    static let ownSettings = [keptFloors.definition, ingestDelay.definition, OriginalEnergy.indexSize.definition]
 
     static let keptFloors = Setting.floors(
         .energy, "kept-floors",
@@ -27,6 +27,12 @@ enum IngestorAgent: Agent {
         let store = EnergyStore(client: context.client, settings: shared, logger: context.logger)
         let ingestor = Ingestor(store: store, configuration: configuration, logger: context.logger)
         context.statistics.add { ingestor.statistics }
-        return ClosureService { try await ingestor.run(consuming: context.client) }
+        let indexSize = try context.settings.value(OriginalEnergy.indexSize)
+        return ClosureService {
+            async let _ = untilReachable(pausesMs: store.settings.pausesMs, context.logger) {
+                try await store.setIndexSize(indexSize)
+            }
+            try await ingestor.run(consuming: context.client)
+        }
     }
 }

@@ -138,6 +138,12 @@ package struct SimulatorSettings: Equatable, Sendable {
     /// Relative noise of the power (standard deviation).
     package var powerNoise = 0.04
 
+    /// The standard deviation of the power in kW, in place of ``powerNoise``.
+    package var powerNoiseKw: Double?
+
+    /// The mean power of floors over a week, in place of their factors.
+    package var meanKwByFloor: [Int: Double] = [:]
+
     /// Nominal voltage between the conductors, V.
     package var nominalVolt = 230.0
 

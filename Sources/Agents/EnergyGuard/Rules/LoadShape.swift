@@ -12,6 +12,12 @@ struct LoadShape {
         return settings.idleShare + (1 - settings.idleShare) * weekdayFactor * Self.occupancy(hour: hour)
     }
 
+    /// The mean of ``share(atMs:)`` over a week.
+    var meanShare: Double {
+        let hours: Range<Int64> = 0..<7 * 24
+        return hours.map { share(atMs: $0 * 3_600_000) }.reduce(0, +) / Double(hours.count)
+    }
+
     /// Share of the people who are there: they come around 8:30, leave around 18:00, and a few go out for lunch.
     static func occupancy(hour: Double) -> Double {
         let arrival = 1 / (1 + exp(-(hour - 8.5) / 0.5))

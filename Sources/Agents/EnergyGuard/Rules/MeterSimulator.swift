@@ -45,9 +45,11 @@ package struct MeterSimulator<Generator: RandomNumberGenerator> {
         self.generator = generator
         self.roundStartMs = startMs
         let factors = settings.floorFactors.isEmpty ? [1] : settings.floorFactors
+        let meanKw = settings.fullLoadKw * shape.meanShare
         meters = floors.enumerated().map { index, piano in
             Meter(
-                piano: piano, factor: factors[index % factors.count],
+                piano: piano,
+                factor: settings.meanKwByFloor[piano].map { $0 / meanKw } ?? factors[index % factors.count],
                 kwh: max(0, registersKwh[piano] ?? settings.initialKwh))
         }
     }
@@ -90,7 +92,10 @@ package struct MeterSimulator<Generator: RandomNumberGenerator> {
     private mutating func measure(_ index: Int, atMs ms: Int64) -> Reading {
         var meter = meters[index]
         let full = settings.fullLoadKw * meter.factor
-        var kw = max(0, full * shape.share(atMs: ms) * (1 + settings.powerNoise * normal()))
+        let (usualKw, noise) = (full * shape.share(atMs: ms), normal())
+        var kw = usualKw * (1 + settings.powerNoise * noise)
+        if let noiseKw = settings.powerNoiseKw { kw = usualKw + noiseKw * noise }
+        kw = max(0, kw)
         var jumpKwh = 0.0
         var voltShift = 0.0
         if Double.random(in: 0..<1, using: &generator) < settings.anomalyRate {

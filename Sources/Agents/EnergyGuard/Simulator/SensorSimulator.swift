@@ -51,8 +51,8 @@ package final class SensorSimulator: Service, Sendable {
 
     /// Longest sleep, ms: a clock that was set is noticed within it.
     private static let longestSleepMs: Int64 = 1_000
-    /// Time between two readings of a floor when a file has ended, ms, and the share of them with an anomaly.
-    private static let liveIntervalMs: Int64 = 5_000
+    /// Time between two readings of a floor after a file or the sample building's past, ms, and the share of them with an anomaly.
+    static let liveIntervalMs: Int64 = 5_000
     private static let liveAnomalyRate = 0.01
     /// How much of the sample building's past the detector sees, ms: pattern alerts need two weeks.
     private static let publishedPastMs = 15 * CivilTime.dayMs

@@ -11,6 +11,7 @@ enum SensorSimulatorAgent: Agent {
     static let ownSettings = [
         floors.definition, interval.definition, anomalyRate.definition, replay.definition, stamps.definition,
         replaySpeed.definition, thenLive.definition, sampleBuilding.definition,
+        OriginalEnergy.intervalSeconds.definition,
     ]
 
     static let floors = Setting.floors(
@@ -50,7 +51,10 @@ enum SensorSimulatorAgent: Agent {
         let settings = context.settings
         let speed = try settings.value(AgentSettings.speed)
         var shared = try EnergyAgentSettings(settings)
-        let intervalMs = try settings.value(interval)
+        let seconds =
+            settings.isGiven(interval.definition) ? nil : try settings.optional(OriginalEnergy.intervalSeconds)
+        var intervalMs = try settings.value(interval)
+        if let seconds { intervalMs = UInt64((seconds * 1_000).rounded()) }
         shared.rules.simulator.intervalMs = max(1, Int64((Double(intervalMs) / speed).rounded()))
         shared.rules.simulator.anomalyRate = try settings.value(anomalyRate)
         var configuration = SensorSimulatorConfiguration()
@@ -72,7 +76,9 @@ enum SensorSimulatorAgent: Agent {
             configuration.source = .building
             configuration.floors = []
             configuration.goesOnLive = true
-            if !settings.isGiven(interval.definition) { shared.rules.simulator.intervalMs = SampleSite.liveIntervalMs }
+            if !settings.isGiven(interval.definition), seconds == nil {
+                shared.rules.simulator.intervalMs = SensorSimulator.liveIntervalMs
+            }
             // Its working hours must match the tariff's bands, which follow the building's clocks.
             shared.rules.simulator.zone = shared.rules.baseline.zone
         }

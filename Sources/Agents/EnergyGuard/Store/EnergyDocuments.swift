@@ -1,5 +1,6 @@
 import ApplicationKit
 import JSON
+package import Wire
 
 // The formats of the documents that ``EnergyStore`` keeps. A conformance without members is JSON of version 1.
 
@@ -27,6 +28,11 @@ extension DetectorDocument: StoredDocument {
 extension AlertDocument: StoredDocument {
     /// Parses the JSON once, because lists have thousands of alerts.
     package init(storedBytes: [UInt8]) throws { try self.init(stored: JSONValue(input: storedBytes)) }
+
+    /// The original detector stores its own documents under `alerts:{piano}:{epoch}`.
+    package static func isExpected(at key: Key) -> Bool {
+        AlertID(key.description.dropFirst(EnergyKeys.alertsPrefix.count)) != nil
+    }
 }
 
 extension ReadingDocument: StoredDocument {

@@ -148,15 +148,16 @@ package final class EnergyStore: Sendable {
         return atMs >= sinceMs ?? .min && atMs <= untilMs ?? .max ? [newest] : []
     }
 
-    /// The last 500 timestamps of a floor, newest last; empty for a floor without readings.
+    /// The last ``IndexSize`` timestamps of a floor, newest last; empty for a floor without readings.
     package func index(floor: Int) async throws(ClientError) -> [String] {
+        let size = try await indexSize()
         let items = try await history(
-            floor: floor, limit: settings.indexMax, sinceMs: nil, untilMs: nil, keysOnly: true)
-        let batched = try await importedHistory.merging([], floor: floor, in: 0...Int64.max, limit: settings.indexMax)
+            floor: floor, limit: size, sinceMs: nil, untilMs: nil, keysOnly: true)
+        let batched = try await importedHistory.merging([], floor: floor, in: 0...Int64.max, limit: size)
         let times =
             items.compactMap { EnergyKeys.timestampText(of: $0.key, floor: floor) }
             + batched.map { EnergyTime.text($0.reading.timestampMs) }
-        return Set(times).sorted().suffix(settings.indexMax)
+        return Set(times).sorted().suffix(size)
     }
 
     /// The newest readings within bounds, newest first.
@@ -169,7 +170,7 @@ package final class EnergyStore: Sendable {
             after: EnergyKeys.behindReadings(floor: floor, untilMs: untilMs),
             keysOnly: keysOnly, isDescending: true)
         var found: [ScanItem] = []
-        while found.count < limit, let items = try await pages.next(limit: limit - found.count) {
+        while found.count < limit, let items = try await pages.next(limit: min(limit - found.count, settings.listMax)) {
             for item in items {
                 if let first, item.key < first { return found }
                 found.append(item)
@@ -190,6 +191,9 @@ package final class EnergyStore: Sendable {
                 stored.version
             )
         } catch {
+            documents.unreadable.record(EnergyKeys.thresholds) { [limits = settings.rules.reading] in
+                (try? ThresholdsDocument.parse(JSONValue(input: $0), limits: limits)) != nil
+            }
             logger.warning(
                 "the stored thresholds cannot be read; the defaults are in force",
                 metadata: ["key": "\(EnergyKeys.thresholds)", "error": "\(error)"])

@@ -48,7 +48,9 @@ package struct ThresholdsDocument: Equatable, Sendable, Encodable {
     package static func parse(_ json: JSONValue, limits: ReadingLimits = ReadingLimits()) throws(EnergyInputError)
         -> Thresholds
     {
-        Thresholds(try schema(limits).read(json))
+        guard OriginalEnergy.hasLimitNames(json) else { return Thresholds(try schema(limits).read(json)) }
+        let translated = try OriginalEnergy.translated(limits: json, current: Thresholds())
+        return Thresholds(try schema(limits, adding: OriginalEnergy.limitMembers).read(translated))
     }
 
     /// Reads and validates limits in a file, in the form of `GET /admin/thresholds`.
@@ -119,7 +121,7 @@ private struct FloorJSON: Encodable {
 
 extension ThresholdsDocument {
     /// The form of the HTTP API, which also accepts the stored form.
-    static func schema(_ limits: ReadingLimits) -> Schema {
+    static func schema(_ limits: ReadingLimits, adding otherNames: [Schema.Member] = []) -> Schema {
         func value(_ limit: Limit) -> Schema {
             let range = limit.range(within: limits)
             return limit.isUpper ? .number(above: 0, upTo: range.upperBound) : .number(range)
@@ -136,7 +138,7 @@ extension ThresholdsDocument {
                     limit.rawValue, value(limit), note)
             }
             return .closed(
-                limits + [
+                limits + otherNames + [
                     .optional(
                         "for_minutes", minutes,
                         "How long a value must stay beyond a limit to raise an alert. Default: 0."),
@@ -164,7 +166,7 @@ extension ThresholdsDocument {
 }
 
 extension Thresholds {
-    /// Reads a value of ``ThresholdsDocument/schema(_:)``.
+    /// Reads a value of ``ThresholdsDocument/schema(_:adding:)``.
     init(_ body: BodyValue) {
         self.init(standard: FloorThresholds(body["default"]))
         for (name, limits) in body.given("per_floor")?.members ?? [] {

@@ -112,8 +112,6 @@ package enum SampleSite {
     fileprivate static let pastSurgeRate = 0.002
     /// This round of live readings always has a surge, so that the first alert comes soon.
     fileprivate static let firstSurgeRound = 2
-    /// The time between live readings, unless a setting gives another.
-    package static let liveIntervalMs: Int64 = 5_000
 
     /// The name of every meter.
     package static let names: [(floor: Int, name: String)] = [
