@@ -17,7 +17,7 @@ struct FileOfferTests {
 
     @Test(arguments: [
         "nr,a,b,c,d,e\n7,PLACES,0.5", "nr,a,b,c,d,e\n7,PLACES,500", "HEADER,\"it's, net\"\nPLACES,500",
-        "a;b;c\n41.9051, 12.4701;41.8852, 12.5003;0.5", "HEADER,weight,deadline\nPLACES,500,soon",
+        "p,q,r\n\"41.9051, 12.4701\",\"41.8852, 12.5003\",0.5", "HEADER,weight,deadline\nPLACES,500,soon",
     ])
     func `following the offered columns gives the order`(layout: String) throws {
         let text = layout.replacing("HEADER", with: OrderFormatTests.header).replacing(

@@ -19,9 +19,9 @@ struct StoredExportTests {
         #expect(try JSONValue(parsing: JSONDocument.encode(stored)) == JSONValue(parsing: Array(text.utf8)))
         #expect(stored.observations.observations.map(\.hasExported) == [false, isMarked])
 
-        // The watch was stored at 06:00 on day 15. Only an unmarked one learns from the noon before.
+        // Only an unmarked watch learns from the noon before its first hour.
         var watch = stored.watch
-        watch.learn(past: 50, atMs: LiveFloor.monday + 348 * 3_600_000, zone: .utc)
+        watch.learn(past: 50, atMs: LiveFloor.monday - 12 * 3_600_000, zone: .utc)
         #expect((watch == stored.watch) == isMarked)
     }
 }

@@ -138,7 +138,8 @@ struct SchemaValidationTests {
                 ["PUT \($0)/{key...}", "POST \($0)/cas", "POST \($0)/batch/read", "POST \($0)/batch/write"]
             } + ["POST /topics/{topic}/records", "POST /readings", "POST /txn"]
         let reviewing = [
-            "PUT /topics/{topic}", "POST /deliveries", "PUT /drones/{id}", "PATCH /drones/{id}",
+            "PUT /topics/{topic}", "POST /deliveries", "PUT /admin/thresholds", "PUT /drones/{id}",
+            "PATCH /drones/{id}",
             "POST /drones/{id}/telemetry", "POST /internal/broadcast",
         ]
         #expect(Set(optedOut.map { "\($0.method) \($0.path)" }) == Set(ownReaders + reviewing))
