@@ -13,6 +13,7 @@ final class Router: Sendable {
     let signals: QueueSignals
     let scheduledCounts = ScheduledCounts()
     let detours = TransactionDetours()
+    let busyKeys = Mutex(BusyKeys())
     let permits = FormatPermits()
     let executor: LoopExecutor
     let publisher: Publisher

@@ -1,5 +1,6 @@
 import NIOCore
 import QueueCore
+import Synchronization
 import Wire
 import WireTransport
 
@@ -130,8 +131,7 @@ extension StormoClient {
     }
 
     func sendOnce(_ request: Transact) async throws(ClientError) -> Transacted {
-        // Of the written keys, a queue's register is the one that most other transactions want too.
-        let key = request.acks.first?.key ?? request.writes.first?.key ?? request.reads.first
+        let key = router.busyKeys.withLock { $0.routingKey(of: request) }
         let takesDetour = router.detours.includes(anyOf: request.batches, nowMs: SystemClock.monotonicMs)
         do throws(ClientError) {
             // As `repeatable`, a node that waits for a held key would be taken for hung, and a second one be asked.
