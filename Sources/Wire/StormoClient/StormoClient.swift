@@ -127,7 +127,7 @@ public final class StormoClient: Sendable {
     /// Gives a lock back by its token. Not applied: it is no longer held under this token.
     @discardableResult
     public func release(_ name: String, token: Ballot) async throws(ClientError) -> WriteAnswer {
-        try await write(Self.lockKey(name), .release(token: token), consistency: .serial)
+        try await passOrFree(Self.lockKey(name), token: token)
     }
 
     // MARK: Topics

@@ -1,5 +1,6 @@
 import JSON
 import StormoClient
+import Synchronization
 import TestKit
 import Testing
 import Wire
@@ -49,6 +50,43 @@ import Wire
                 }
                 try await release(first, token)
                 #expect(try await first.client.holder(ofLock: "l") == nil)
+            }
+        }
+    }
+
+    @Test func aBusyLockPassesInOneWriteAndOtherGatewaysGetTheirTurn() async throws {
+        try await RealGateway.with { first in
+            try await first.withSecondGateway { _, client in
+                let holdings = Mutex<[(token: Ballot, wasPassed: Bool)]>([])
+                let hold: @Sendable (StormoClient) async throws -> Void = { client in
+                    guard
+                        case .acquired(let lock, _) = try await client.acquire(
+                            "l", owner: "o", ttlMs: 60_000, waitMs: 60_000)
+                    else { return #expect(Bool(false), "the wait has ended") }
+                    let wasPassed = try await client.get(StormoClient.lockKey("l"))?.version != lock.token
+                    let count = holdings.withLock {
+                        $0.append((lock.token, wasPassed))
+                        return $0.count
+                    }
+                    if count == 5 { return await client.abandon("l", token: lock.token) }
+                    if count == 10 {
+                        #expect(try await client.renew("l", token: lock.token, ttlMs: 60_000).applied)
+                        await client.abandon("l", token: lock.token)
+                    }
+                    #expect(try await client.release("l", token: lock.token).applied)
+                    if count == 15 { #expect(try await !client.release("l", token: lock.token).applied) }
+                }
+                try await withThrowingTaskGroup(of: Void.self) { group in
+                    for _ in 0..<8 { group.addTask { while true { try await hold(client) } } }
+                    await eventually("the lock is passed on") {
+                        holdings.withLock { $0.count(where: \.wasPassed) > 20 }
+                    }
+                    for _ in 0..<3 { try await hold(first.client) }
+                    group.cancelAll()
+                }
+                let tokens = holdings.withLock { $0.map(\.token) }
+                #expect(zip(tokens, tokens.dropFirst()).allSatisfy { $0 < $1 })
+                #expect(try await client.holder(ofLock: "l") == nil)
             }
         }
     }

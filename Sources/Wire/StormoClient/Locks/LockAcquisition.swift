@@ -36,7 +36,27 @@ extension StormoClient {
     /// Releases a lock whose token nobody will use, unless another attempt at the same request has taken it over. A takeover renews
     /// the lease, which changes the key's version. If this fails, the lease ends by itself.
     package func abandon(_ name: String, token: Ballot) async {
-        _ = try? await delete(Self.lockKey(name), if: .version(token))
+        let key = Self.lockKey(name)
+        // After a handover the token follows from the cell's base, until a renewal changes that.
+        guard let cell = try? await delete(key, if: .version(token)).current,
+            HeldLock(VersionedValue(cell))?.token == token,
+            cell.base.map({ LockHandover(replacing: $0).token }) == token
+        else { return }
+        _ = try? await delete(key, if: .version(cell.version))
+    }
+
+    /// Releases a lock, by passing it to a waiter of this client if possible.
+    func passOrFree(_ key: Key, token: Ballot) async throws(ClientError) -> WriteAnswer {
+        switch await lockQueues.offer(key, token: token) {
+        case .success(let answer)? where answer.applied:
+            return WriteAnswer(applied: true, version: answer.version, expiryMs: nil, current: nil)
+        case .failure(let doubt)? where doubt.isOutcomeUnknown:
+            // A refusal would not tell whether the handover or an expiry has ended the lease.
+            let answer = try? await write(key, .release(token: token), consistency: .serial)
+            guard let answer, answer.applied else { throw doubt }
+            return answer
+        default: return try await write(key, .release(token: token), consistency: .serial)
+        }
     }
 
     /// The number of this client's tasks that wait for a lock.
@@ -48,6 +68,8 @@ private struct LockAcquisition: Sendable {
     /// Pauses between reads of a held lock, in ms. The reads notice a short holding sooner than a new watch does, and replace a watch
     /// that the node refuses.
     private static let readPauseMs: ClosedRange<UInt64> = 4...2_000
+    /// The same while this client holds the lock. Its release needs no read, unless it goes through another client.
+    private static let handoverReadPauseMs: ClosedRange<UInt64> = 16...2_000
     /// How long a lock is held before its waiter opens a watch, in ms. A node keeps a limited number of watches, each for a minute.
     private static let watchDelayMs: UInt64 = 100
     /// Waits are cut to this, in ms (a century), so that adding them to a clock cannot overflow.
@@ -93,16 +115,24 @@ private struct LockAcquisition: Sendable {
         var backoff = Backoff(pauseMs: ClientLimits.roundPauseMs)
         // Set while an attempt with a lost response may have acquired the lock.
         var doubt: ClientError?
+        var hasWaited = false
         repeat {
             // A waiter that may hold the lock already must find out, even if an older one has returned to the queue.
             if doubt == nil, try await !waitForTurn(of: place) {
                 return .held(by: try await client.holder(ofLock: name))
             }
+            // A refused attempt would cost a write, and delay the handover.
+            if doubt == nil, !exchange(&hasWaited, with: true),
+                client.lockQueues.withTurn(at: key, { $0.isHeld }) == true
+            {
+                await waitUntilFree(at: place, readPauseMs: Self.handoverReadPauseMs)
+                continue
+            }
             do throws(ClientError) {
-                let outcome = try await attempt()
+                let outcome = try await attemptInTurn()
                 doubt = nil
                 if case .acquired = outcome { return outcome }
-                if remainingMs > 0 { await waitUntilFree() }
+                if remainingMs > 0 { await waitUntilFree(at: place, readPauseMs: Self.readPauseMs) }
                 if remainingMs == 0, !Task.isCancelled { return await lastOutcome(after: outcome) }
             } catch {
                 if error.isOutcomeUnknown { doubt = error }
@@ -131,16 +161,47 @@ private struct LockAcquisition: Sendable {
         (try? await client.holder(ofLock: name)).map { .held(by: $0) } ?? outcome
     }
 
-    private func attempt() async throws(ClientError) -> LockOutcome {
+    /// Takes the lock from its holder if that offers it. Otherwise this client's turn is over, and others get their chance first.
+    private func attemptInTurn() async throws(ClientError) -> LockOutcome {
+        if let offer = client.lockQueues.takeOffer(of: key) { return try await attempt(offer) }
+        if let pauseMs = client.lockQueues.withTurn(at: key, { $0.end() }), pauseMs > 0 {
+            try? await Task.sleep(for: .milliseconds(min(pauseMs, remainingMs)))
+        }
+        return try await attempt()
+    }
+
+    private func write(_ offer: LockQueues.Offer?) async throws(ClientError) -> WriteAnswer {
+        guard let offer else { return try await client.acquire(name, owner: holder.text, ttlMs: ttlMs) }
+        do throws(ClientError) {
+            // Nodes see only a put, and would not check the limits of a lease.
+            let acquisition = RegisterChange.acquire(owner: holder.text, ttlMs: ttlMs)
+            try RequestCheck.check(.writeRequest(WriteRequest(key: key, consistency: .serial, change: acquisition)))
+            let answer = try await client.write(
+                key, offer.handover.change(to: holder.text, ttlMs: ttlMs), consistency: .serial)
+            offer.releaser.resume(returning: .success(answer))
+            return answer
+        } catch {
+            offer.releaser.resume(returning: .failure(error))
+            throw error
+        }
+    }
+
+    private func attempt(_ offer: LockQueues.Offer? = nil) async throws(ClientError) -> LockOutcome {
         let waitedMs = elapsedMs
-        let answer = try await client.acquire(name, owner: holder.text, ttlMs: ttlMs)
-        guard answer.applied, let token = answer.version else {
+        let answer = try await write(offer)
+        guard answer.applied, let version = answer.version else {
             let current = VersionedValue(answer.current)
             return try await takeOver(current) ?? .held(by: HeldLock(current))
         }
+        let token = offer?.handover.token ?? version
         guard !Task.isCancelled else {
             await client.abandon(name, token: token)
             return .held(by: nil)
+        }
+        client.lockQueues.withTurn(at: key) {
+            $0.acquire(
+                token: token, version: version, isHandover: offer != nil, writeMs: elapsedMs - waitedMs,
+                nowMs: SystemClock.monotonicMs)
         }
         return .acquired(HeldLock(owner: holder.owner, token: token, expiryMs: answer.expiryMs), waitedMs: waitedMs)
     }
@@ -177,10 +238,15 @@ private struct LockAcquisition: Sendable {
     }
 
     /// Returns when an attempt is worthwhile, at the deadline, or when the task is cancelled.
-    private func waitUntilFree() async { await waitForAny([{ await readUntilFree() }, { await watchUntilFree() }]) }
+    private func waitUntilFree(at place: LockQueues.Place, readPauseMs: ClosedRange<UInt64>) async {
+        await waitForAny([
+            { await client.lockQueues.waitForOffer(to: place) }, { await readUntilFree(pauseMs: readPauseMs) },
+            { await watchUntilFree() },
+        ])
+    }
 
-    private func readUntilFree() async {
-        var backoff = Backoff(pauseMs: Self.readPauseMs)
+    private func readUntilFree(pauseMs: ClosedRange<UInt64>) async {
+        var backoff = Backoff(pauseMs: pauseMs)
         while (try? await Task.sleep(for: .milliseconds(backoff.nextMs()))) != nil {
             guard let stored = try? await client.get(key), ownToken(in: stored) == nil else { return }
         }
