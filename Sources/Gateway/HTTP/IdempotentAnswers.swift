@@ -166,7 +166,7 @@ struct IdempotentAnswers: Sendable {
     ) async throws -> Response {
         let condition = version.map { Condition.version($0) } ?? .none
         do {
-            let response = try await carryOut()
+            let response = try await StormoClient.$findsLostChanges.withValue(true) { try await carryOut() }
             guard response.stream == nil else { return response }
             let answer = KeptAnswer.Answer(
                 status: response.status.code,

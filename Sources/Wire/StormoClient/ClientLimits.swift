@@ -20,7 +20,15 @@ enum ClientLimits {
     static let conflictPauseMs: ClosedRange<UInt64> = 4...500
     /// The pause before a key is read again whose value left the outcome of a lost write open, in milliseconds.
     static let lostWriteRereadMs: Int64 = 100
-    /// How often such a write is repeated while conditional changes of others come between.
+    /// How long a node with writes in flight may say nothing before it is pinged, and then before others are asked about it, in
+    /// milliseconds. Gossip needs twice this time for a suspicion.
+    static let silenceMs: UInt64 = 100
+    /// How often they are asked from then on, in milliseconds.
+    static let suspicionPollMs: UInt64 = 35
+    /// The pause before a lost conditional write is repeated, in milliseconds. Other clients with lost writes of the key must read it
+    /// before it changes twice.
+    static let lostChangePauseMs: Int64 = 80
+    /// How often a lost overwrite is repeated while conditional changes of others come between.
     static let lostWriteRepeatsMax = 8
     /// Pause between rounds over all nodes that could answer, in milliseconds; it doubles in between.
     static let roundPauseMs: ClosedRange<UInt64> = 20...400

@@ -34,7 +34,9 @@ extension StormoClient {
     private func applyIncrements(of key: Key) async {
         while let batch = increments.takeBatch(of: key) {
             do {
-                let results = try await apply(batch.map(\.increment), to: key)
+                let results = try await Self.$findsLostChanges.withValue(batch.contains(where: \.findsLostChanges)) {
+                    try await apply(batch.map(\.increment), to: key)
+                }
                 for (waiter, result) in zip(batch, results) { waiter.caller.resume(with: result) }
             } catch {
                 for waiter in batch { waiter.caller.resume(throwing: error) }
@@ -99,6 +101,7 @@ final class IncrementQueues: Sendable {
     struct Waiter {
         let increment: CounterChange.Increment
         let caller: CheckedContinuation<CounterValue, any Error>
+        let findsLostChanges = StormoClient.findsLostChanges
     }
 
     /// Compare-and-sets for one batch. Competing clients take turns, so this is about how many of them a key can have.

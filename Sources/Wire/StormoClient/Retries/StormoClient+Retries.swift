@@ -28,7 +28,7 @@ extension StormoClient {
         }
         return try await withCheckedContinuation {
             (next: CheckedContinuation<Result<WriteAnswer, ClientError>, Never>) in
-            engine.eventLoop.execute { engine.settle(write, message) { next.resume(returning: $0) } }
+            engine.eventLoop.execute { LostWriteSearch.settle(write, message, engine) { next.resume(returning: $0) } }
         }.get()
     }
 

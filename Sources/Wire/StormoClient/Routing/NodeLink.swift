@@ -47,6 +47,7 @@ final class NodeLink: ConnectionDelegate, @unchecked Sendable {
     private var link: PeerLink?
     private var lastLogged: String?
     private var clockProbe = ClockProbe()
+    private var silence = SilenceWatch()
 
     init(address: String, engine: RouterEngine, configuration: TransportConfiguration) {
         self.address = address
@@ -125,6 +126,20 @@ final class NodeLink: ConnectionDelegate, @unchecked Sendable {
     /// Whether there is no reason to prefer another node.
     var isGood: Bool { !isSilent && !isDoubted && !isAvoided && isClockRight }
 
+    /// Whether neither this client nor gossip hears the node.
+    var isPresumedGone: Bool { isSilent && isDoubted }
+
+    var silenceReport: String { "'\(name)' at \(address) does not respond, and other nodes miss it too" }
+
+    /// The next step for the writes that wait for the node.
+    func examineSilence(at now: NIODeadline) -> SilenceWatch.Step {
+        guard let connection else { return .wait }
+        let nowMs = now.uptimeNanoseconds / 1_000_000
+        let step = silence.step(framesIn: connection.framesIn, isSuspected: isDoubted, nowMs: nowMs)
+        if step == .giveUp { isSilent = true }
+        return isPresumedGone ? .giveUp : step
+    }
+
     /// Whether overwrites are sent to it with a bound on their versions.
     var takesBoundedWrites: Bool { !isPastBounds && connection?.features.contains(.boundedWrites) == true }
 
@@ -192,6 +207,7 @@ final class NodeLink: ConnectionDelegate, @unchecked Sendable {
         lastLogged = nil
         hasReportedForwarding = false
         isSilent = false
+        silence = SilenceWatch()
         isClockRight = false
         _ = engine.clock.merge(connection.peerTime, from: connection.peer.id)
         // The node answers in order, so the time is known before the ring.

@@ -67,7 +67,13 @@ final class Operation: @unchecked Sendable {
     var inFlight = 0
     /// The client's time right before a write was sent last, where lost ones are looked for.
     var sentAt = HybridTime.zero
-    /// Whether it is a plain overwrite that no node has delayed beyond a bound yet.
+    /// The node to which a conditional write was sent last, where lost ones are looked for.
+    private(set) var coordinator = (id: NodeID.none, features: ProtocolFeatures())
+    /// The versions that this node has announced for it.
+    var announced: [Ballot] = []
+    /// The search for the last attempt's outcome. A refusal from the node ends it.
+    var search: ObjectIdentifier?
+    /// Whether it is a write that is looked for if it is lost, and that no node has delayed beyond a bound yet.
     var mayBeBounded: Bool
     /// Whether the last attempt bounded the write's version.
     var isBounded = false
@@ -105,7 +111,7 @@ final class Operation: @unchecked Sendable {
         } else {
             largeBytes = 0
         }
-        mayBeBounded = safety == .once && LostWrite.overwrite(in: message) != nil
+        mayBeBounded = safety == .once && LostWriteSearch.covers(message)
         isBounded = window != nil && message.type == .writeRequest
         deadline = start + .milliseconds(Int64(timeoutMs))
         self.timeoutMs = Int64(timeoutMs)
@@ -118,6 +124,15 @@ final class Operation: @unchecked Sendable {
 
     /// Whether it must not go to a second node once a first may have taken it.
     var isOnce: Bool { safety == .once }
+
+    /// Whether its caller sends it again after a loss. A producer's number or a stored outcome fences the first attempt.
+    var isRepeatedByCaller: Bool {
+        switch message {
+        case .produce, .fetch, .offsetRequest: true
+        case .transact(let request): request.idempotency != nil || !request.parts.isEmpty || !request.hasEffects
+        default: false
+        }
+    }
 
     /// The refusal that ends a write for which overloaded nodes have left less than half of its time; nil if it may be sent. The next node
     /// could delay it beyond the deadline, which would turn a certain refusal into an unknown outcome.
@@ -133,6 +148,7 @@ final class Operation: @unchecked Sendable {
 
     /// Why it must not be sent on a link with this stamp. A write with a window is never sent without the bound on its version.
     func refusal(on link: NodeLink, stamped time: HybridTime) -> ClientError? {
+        if link.isPresumedGone, case .primary = route, isRepeatedByCaller { return .unreachable(link.silenceReport) }
         // A bulk write waits only for nodes that respond. A hung one would turn its refusal into an unknown outcome.
         if let bulkStart, link.isSilent, case .overloaded? = lastError,
             .now() > bulkStart + .milliseconds(timeoutMs / 2)
@@ -158,6 +174,18 @@ final class Operation: @unchecked Sendable {
     /// Records what finding a lost write needs: when it is sent, and whether with a bound.
     func recordSent(to link: NodeLink, at time: HybridTime) {
         (sentAt, isBounded) = (time, window == nil ? mayBeBounded && link.takesBoundedWrites : isBounded)
+        coordinator = (link.nodeID ?? .none, link.connection?.features ?? [])
+        if !announced.isEmpty { announced = [] }
+    }
+
+    /// Ends the operation without a result, and returns a copy that has its caller and a new deadline. A late response to this one
+    /// is then ignored.
+    func successor() -> Operation? {
+        guard let completion = completion.take() else { return nil }
+        isDone = true
+        return Operation(
+            message: message, route: route, safety: safety, timeoutMs: UInt64(timeoutMs), attemptMs: UInt64(attemptMs),
+            traced: traced, window: window, completion: completion)
     }
 
     func hasTried(_ node: NodeID) -> Bool { firstTried == node || othersTried.contains(node) }

@@ -34,6 +34,13 @@ struct RequestTable {
         return RequestID(lastID)
     }
 
+    subscript(id: RequestID) -> Operation? {
+        slots[place(id.rawValue)].flatMap { $0.id == id.rawValue ? $0.operation : nil }
+    }
+
+    /// In the order of the ids. Behind a wrap of the ids the order is the wrong way round, which does no harm.
+    var all: [Operation] { slots.compactMap { $0 }.sorted { $0.id < $1.id }.map(\.operation) }
+
     /// Takes out the operation of an id; nil when there is none.
     mutating func remove(_ id: RequestID) -> Operation? {
         let index = place(id.rawValue)
@@ -56,7 +63,8 @@ struct RequestTable {
     }
 
     /// Takes out what is done or past its deadline. Returns the latter, and the reads that have gone unanswered for too long.
-    mutating func sweep(at now: NIODeadline) -> (over: [Operation], silent: [Operation]) {
+    mutating func sweep(at now: NIODeadline) -> (over: [Operation], silent: [Operation], hasWrites: Bool) {
+        var hasWrites = false
         var silent: [Operation] = []
         var over: [Operation] = []
         removeAll { operation in
@@ -65,16 +73,19 @@ struct RequestTable {
                 over.append(operation)
                 return true
             }
-            if now >= operation.attemptDeadline, !operation.isOnce { silent.append(operation) }
+            if operation.isOnce {
+                hasWrites = true
+            } else if now >= operation.attemptDeadline {
+                silent.append(operation)
+            }
             return false
         }
-        return (over, silent)
+        return (over, silent, hasWrites)
     }
 
     /// Takes out everything, in the order of the ids.
     mutating func removeAll() -> [Operation] {
-        // Behind a wrap of the ids the order is the wrong way round, which does no harm.
-        let all = slots.compactMap { $0 }.sorted { $0.id < $1.id }.map(\.operation)
+        let all = all
         slots = Array(repeating: nil, count: 64)
         (count, largeBytes) = (0, 0)
         return all

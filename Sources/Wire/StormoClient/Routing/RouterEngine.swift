@@ -23,16 +23,10 @@ final class RouterEngine: @unchecked Sendable {
         case closed
     }
 
-    /// Whom to ask for the ring and the members once the question under way is over.
-    private enum NextRefresh {
-        case anyNode
-        case node(NodeID)
-    }
-
     private let inbox = LoopInbox<Operation>()
     private var lifecycle = Lifecycle.idle
     private var links: [NodeLink] = []
-    private var open = OpenLinks()
+    private(set) var open = OpenLinks()
     private(set) var seedCheck = SeedCheck()
     private var ring: KnownRing?
     private var book: AddressBook
@@ -41,8 +35,7 @@ final class RouterEngine: @unchecked Sendable {
     private var unflushed: [Connection] = []
     private var sweep: Scheduled<Void>?
     private var refreshTimer: RepeatedTask?
-    private var isRefreshing = false
-    private var nextRefresh: NextRefresh?
+    private lazy var refresher = ClusterRefresher(engine: self)
     private var random = SystemRandomNumberGenerator()
     private let transport: TransportConfiguration
 
@@ -81,10 +74,10 @@ final class RouterEngine: @unchecked Sendable {
         let interval = TimeAmount.milliseconds(Int64(configuration.refreshIntervalMs))
         refreshTimer = eventLoop.scheduleRepeatedTask(initialDelay: interval, delay: interval) { [weak self] _ in
             guard let self else { return }
-            if !isRefreshing { refresh() }
+            if !refresher.isAsking { refresher.refresh() }
             for link in links { link.forgetRefusals() }
             _ = open.all.shuffled().first { $0.askForTime() }
-            probeDoubtful()
+            refresher.probeDoubtful()
             giveSpans()
         }
         spans.whenWaiting { [weak self, eventLoop] in
@@ -116,8 +109,7 @@ final class RouterEngine: @unchecked Sendable {
         }
         for operation in requests + unsent { operation.complete(.failure(.closed)) }
         readyWaiters.resume(returning: .closed)
-        isRefreshing = false
-        nextRefresh = nil
+        refresher.reset()
     }
 
     /// Resumes with nil when there are a ring and a node, with an error at the deadline.
@@ -155,6 +147,13 @@ final class RouterEngine: @unchecked Sendable {
         armSweep()
     }
 
+    /// Sends one of the client's own operations at once.
+    func send(_ operation: Operation) {
+        dispatch(operation, .now())
+        flush()
+        armSweep()
+    }
+
     /// Sends what was encoded, one write for each connection.
     func flush() {
         while let connection = unflushed.popLast() { connection.flush() }
@@ -186,7 +185,8 @@ final class RouterEngine: @unchecked Sendable {
         operation.forwardedTo = target
         let message = target.map { .forward(Forward(operation.message, to: $0.id)) } ?? operation.message
         connection.send(
-            message, requestID: id, answer: false, trace: operation.traced?.context, isBounded: operation.isBounded,
+            message, requestID: id, answer: false, trace: operation.traced?.context,
+            isBounded: operation.isBounded && (operation.isOnce || connection.features.contains(.sixthRelease)),
             stamp: (time, epoch))
         if !exchange(&connection.awaitsFlush, with: true) { unflushed.append(connection) }
     }
@@ -259,11 +259,14 @@ final class RouterEngine: @unchecked Sendable {
     func received(_ frame: Frame, on link: NodeLink) {
         defer {
             // Unless the frame contained the ring itself.
-            if frame.header.epoch > epoch { refresh(from: link.nodeID) }
+            if frame.header.epoch > epoch { refresher.refresh(from: link.nodeID) }
             closeIfOver(link)
         }
         guard frame.header.flags.contains(.answer) else {
             if case .error(let error) = frame.message { complained(error, link) }
+            if case .writeAnswer(let proposal) = frame.message, let version = proposal.version {
+                link.requests[frame.header.requestID]?.announced.append(version)
+            }
             return
         }
         guard let operation = link.requests.remove(frame.header.requestID) else { return counters.lateAnswers.count() }
@@ -284,7 +287,8 @@ final class RouterEngine: @unchecked Sendable {
     }
 
     private func refused(_ operation: Operation, _ error: ErrorMessage, by link: NodeLink) {
-        if error.code == .staleEpoch || error.code == .notPrimary { refresh(from: link.nodeID) }
+        operation.search = nil
+        if error.code == .staleEpoch || error.code == .notPrimary { refresher.refresh(from: link.nodeID) }
         if error.code == .draining { leave(link) }
         link.recordRefusal(error.code, of: operation)
         if error.code == .clockDrift || error.code == .tooOld { counters.clockDrifts.count() }
@@ -318,14 +322,14 @@ final class RouterEngine: @unchecked Sendable {
         if wasInUse {
             // Another address may lead to the same node.
             for other in links where other.isAlias { other.start() }
-            refresh()
+            refresher.refresh()
         }
         for operation in requests {
             operation.inFlight -= 1
             guard !operation.isDone else { continue }
             let detail = "the connection to '\(link.name)' at \(link.address) was lost before it answered: \(reason)"
             if operation.isOnce {
-                end(operation, lostFor: reason, .outcomeUnknown(detail))
+                LostWriteSearch.begin(for: operation, closedFor: reason, .outcomeUnknown(detail), self)
             } else {
                 operation.lastError = .unreachable(detail)
                 again(operation)
@@ -352,7 +356,7 @@ final class RouterEngine: @unchecked Sendable {
             operation.lastError = .refused(.draining, "'\(link.name)' at \(link.address) is shutting down")
             if !operation.isDone { again(operation) }
         }
-        if !link.isUnwanted { refresh() }
+        if !link.isUnwanted { refresher.refresh() }
         closeIfOver(link)
     }
 
@@ -388,9 +392,10 @@ final class RouterEngine: @unchecked Sendable {
         if seedCheck.isCountingDown { checkSeeds() }
         let now = NIODeadline.now()
         for link in links where link.requests.count > 0 {
-            let (over, silent) = link.requests.sweep(at: now)
+            let (over, silent, hasWrites) = link.requests.sweep(at: now)
             for operation in over { end(operation, at: link) }
             for operation in silent { askAnother(operation, than: link, now) }
+            if hasWrites || link.isPresumedGone { examineSilence(of: link, now) }
         }
         for operation in takeWaiting() where !operation.isDone {
             if now >= operation.deadline {
@@ -406,6 +411,25 @@ final class RouterEngine: @unchecked Sendable {
         settleReady(now)
         flush()
         armSweep()
+    }
+
+    /// Stops waiting for a node that says nothing and that gossip suspects, wherever a repetition is fenced against its waking.
+    private func examineSilence(of link: NodeLink, _ now: NIODeadline) {
+        switch link.examineSilence(at: now) {
+        case .wait: break
+        case .ping: refresher.probe(link, timeoutMs: configuration.refreshIntervalMs)
+        case .askOthers: refresher.probeAnother(than: link)
+        case .giveUp:
+            let detail = link.silenceReport
+            for operation in link.requests.all where !operation.isDone && operation.search == nil {
+                if operation.isRepeatedByCaller {
+                    counters.silences.count()
+                    operation.complete(.failure(operation.isOnce ? .outcomeUnknown(detail) : .unreachable(detail)))
+                } else if operation.isOnce {
+                    LostWriteSearch.begin(forUnanswered: operation, .outcomeUnknown(detail), self)
+                }
+            }
+        }
     }
 
     /// Ends an operation in flight whose time is up.
@@ -474,7 +498,7 @@ final class RouterEngine: @unchecked Sendable {
         let node = connection.peer.id
         if let other = open[node], other !== link { return link.rest() }
         open.add(link, to: node)
-        probe(link, node, timeoutMs: configuration.operationTimeoutMs)
+        refresher.probe(link, timeoutMs: configuration.operationTimeoutMs)
     }
 
     /// Records the cluster that a node has shown. Returns false, and closes the connection, when it is not this client's.
@@ -497,67 +521,8 @@ final class RouterEngine: @unchecked Sendable {
         armSweep()
     }
 
-    /// Asks for the ring and the members: `node`, or any. One question at a time; another node is asked when this one
-    /// does not answer.
-    private func refresh(from node: NodeID? = nil) {
-        guard lifecycle == .running, !open.isEmpty else { return }
-        guard !isRefreshing else {
-            if let node { nextRefresh = .node(node) } else if nextRefresh == nil { nextRefresh = .anyNode }
-            return
-        }
-        isRefreshing = true
-        counters.refreshes.count()
-        let operation = Operation(
-            message: .clusterRequest, route: node.map { .primary($0) } ?? .anyNode, safety: .repeatable,
-            timeoutMs: configuration.operationTimeoutMs,
-            attemptMs: ClientLimits.attemptMs(configuration.operationTimeoutMs),
-            completion: .engine { [weak self] result in self?.refreshed(result, asked: node) })
-        dispatch(operation, .now())
-        flush()
-        armSweep()
-    }
-
-    /// Asks nodes that are silent, whose clock may be wrong or whose cluster is unknown for their state, so that no caller has
-    /// to find out whether they are back.
-    private func probeDoubtful() {
-        for link in open.all where link.isSilent || !link.isClockRight || !link.isInCluster {
-            guard let node = link.nodeID else { continue }
-            probe(link, node, timeoutMs: configuration.refreshIntervalMs)
-        }
-        flush()
-        armSweep()
-    }
-
-    /// Asks a node for the ring and the members, and so whether it can be asked anything.
-    private func probe(_ link: NodeLink, _ node: NodeID, timeoutMs: UInt64) {
-        guard link.requests.count < configuration.inFlightMax else { return }
-        let probe = Operation(
-            message: .clusterRequest, route: .primary(node), safety: .repeatable, timeoutMs: timeoutMs,
-            attemptMs: timeoutMs,
-            completion: .engine { [weak self] result in
-                if let self, lifecycle == .running, case .success(.clusterState(let state)) = result { apply(state) }
-            })
-        dispatch(probe, .now())
-    }
-
-    private func refreshed(_ result: Result<Message, ClientError>, asked node: NodeID?) {
-        isRefreshing = false
-        guard lifecycle == .running else { return }
-        if case .success(.clusterState(let state)) = result {
-            apply(state)
-        } else if node != nil, nextRefresh == nil {
-            // It had news and is gone: others may have them too.
-            nextRefresh = .anyNode
-        }
-        guard let next = nextRefresh else { return }
-        nextRefresh = nil
-        // Not at once: a node that always answers with news must not keep this busy.
-        eventLoop.assumeIsolated().scheduleTask(in: .milliseconds(ClientLimits.sweepMs)) { [weak self] in
-            if case .node(let node) = next { self?.refresh(from: node) } else { self?.refresh() }
-        }
-    }
-
-    private func apply(_ state: ClusterState) {
+    /// Takes in a node's view of the ring and the members.
+    func apply(_ state: ClusterState) {
         if let received = state.ring {
             if let link = open[state.answeredBy], !confirm(received.clusterID, of: link) { return }
             guard received.clusterID == clusterID, received.epoch >= epoch else { return }
