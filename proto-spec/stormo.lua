@@ -187,6 +187,7 @@ local messages = {
     [105] = {number = 105, name = "done"},
     [106] = {number = 106, name = "diskProbe", fields = {{name = "round", type = "u64"}, {name = "withdrawn", type = "bool"}}},
     [107] = {number = 107, name = "diskProbed", fields = {{name = "round", type = "u64"}, {name = "sync_ms", type = "u32"}}},
+    [111] = {number = 111, name = "diskReport", fields = {{name = "sync_us", type = "u32"}, {name = "trailing", type = "bool"}}},
     [108] = {number = 108, name = "clockRequest", answers = {"clockReading"}},
     [109] = {number = 109, name = "clockReading", fields = {{name = "host_ms", type = "clock"}, {name = "time_ms", type = "clock"}, {name = "decided_ms", type = "clock"}, {name = "decided_lead_ms", type = "u64"}, {name = "floor_ms", type = "clock"}, {name = "is_floor_agreed", type = "bool"}}},
     [110] = {number = 110, name = "confirmClocks", answers = {"clockReading"}},

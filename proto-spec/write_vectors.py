@@ -147,6 +147,7 @@ FRAMES = [
     ("diskProbe", "diskProbe", {"round": 7, "withdrawn": True}, {}),
     ("spaceReport", "spaceReport", {"read_only": True, "outcome_percent": 90}, {}),
     ("diskProbed", "diskProbed", {"round": 7, "sync_ms": 2}, {}),
+    ("diskReport", "diskReport", {"sync_us": 30000, "trailing": True}, {}),
     ("clockRequest", "clockRequest", {}, {}),
     ("clockReading", "clockReading",
      {"host_ms": 1, "time_ms": 6, "decided_ms": 5, "decided_lead_ms": 4, "floor_ms": 3, "is_floor_agreed": True}, {}),

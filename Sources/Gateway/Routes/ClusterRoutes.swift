@@ -254,7 +254,7 @@ extension JSONWriter {
 
     fileprivate mutating func topics(_ answers: ClusterAnswers, _ labels: NodeLabels) {
         guard let topics = try? answers.topics.get() else { return null() }
-        let health = PartitionHealth(answers.cluster)
+        let health = PartitionHealth(answers)
         array { writer in
             for topic in topics.sorted(by: { $0.name < $1.name }) {
                 writer.object { writer in

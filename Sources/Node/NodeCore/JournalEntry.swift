@@ -63,6 +63,8 @@ package enum NodeFact: UInt8, Sendable, Hashable, CaseIterable {
     case logsLost = 8
     /// A time that the cluster has reached; see `AgreedTime`.
     case agreedTime = 12
+    /// The floor of `UnstoredPromises`. A release that would not raise it refuses the directory over this number.
+    case unstoredPromises = 13
 }
 
 /// What a replica remembers of its log of a partition beside the batches.

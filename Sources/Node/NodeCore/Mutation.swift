@@ -16,6 +16,14 @@ package enum Mutation: String, CaseIterable, Sendable {
     case acceptIgnoresPromise
     /// An accept is decided without the stored state although that may have a higher ballot.
     case acceptsAllUnread
+    /// A promise from memory is forgotten: in a crash, at a stop, or by a full table.
+    case lostPromisesUncovered, stopForgetsPromises, evictedPromiseForgotten
+    /// A promise from memory leaves before the ceiling on disk covers it.
+    case promiseBeforeCeiling
+    /// An accept that reads no stored state also ignores the promises in memory.
+    case unreadAcceptIgnoresPromise
+    /// The first promise after an expiring value is given from memory, where scans do not see it.
+    case expiringPromiseUnstored
     /// A scan does without a whole zone, although two replicas of a key may be in it.
     case scanSkipsSharedZone
     /// Replies leave before their state is durable.

@@ -23,11 +23,8 @@ package struct Node {
     private var rollback: RollbackDetector
     private var disk: DiskMonitor
     private var pins = BackupPins()
-    private let origin: DirectoryOrigin
-    /// Whether the operator has reported a rollback on which the node has not acted yet.
-    private var isOriginPending: Bool
-    /// Whether the last tick found a disk that takes no writes.
-    private var isReadOnly = false
+    private var diskComparison: DiskComparison
+    private var rollbackPolicy: RollbackPolicy
     /// Ticks before this time of the monotonic clock may be left out. Any other input may move it to the past.
     package private(set) var nextTickMs: UInt64 = 0
 
@@ -51,14 +48,16 @@ package struct Node {
         repair = AntiEntropy(context, seed: randomSeed)
         scrubber = Scrubber(context)
         rollback = RollbackDetector(run: randomSeed, &context)
-        self.origin = origin
-        isOriginPending = origin != .unstated
+        diskComparison = DiskComparison(limits: limits.disk)
+        rollbackPolicy = RollbackPolicy(origin: origin)
     }
 
     /// Takes an input in. What is to be done stands in `outputs` afterwards.
     package mutating func handle(_ input: NodeInput, at time: NodeTime) {
         context.advance(to: time)
-        if isOriginPending, time.standing.isKnown { actOnOrigin(before: input) }
+        if rollbackPolicy.takeReport(before: input, at: time) {
+            recoverFromRollback(reportedBy: "its operator says so", era: 0)
+        }
         context.isReplicaReady = replica.isReady && !context.isAwaitingMarks
         partitions.wake(input.disturbed)
         switch input {
@@ -94,14 +93,19 @@ package struct Node {
             repair.forgetTrees(of: channel)
             pins.dropAll(of: channel, &context)
         case .durable(let sequence):
-            if sequence > context.gate.durable { disk.synced(nowMs: context.nowMs) }
+            if sequence > context.gate.durable {
+                disk.synced(nowMs: context.nowMs)
+                context.syncs.recordSync(tookUs: context.store.lastSyncUs, through: sequence)
+            }
             advance(toDurable: pins.admit(durable: sequence))
         case .loaded(let id):
             for step in context.parked.release(id) {
                 resume(step)
                 settle()
             }
-        case .leaving: partitions.beginLeaving()
+        case .leaving:
+            partitions.beginLeaving()
+            context.promises.close(in: context.store)
         case .tick: tick()
         }
         settle()
@@ -126,7 +130,7 @@ package struct Node {
         case .tick:
             let isIdle =
                 context.ring != nil && context.ring?.next == nil && coordinator.operations.count == 0
-                && context.time.standing.isKnown && !isReadOnly && disk.isIdle && replica.isIdle && repair.isIdle
+                && context.time.standing.isKnown && disk.isIdle && replica.isIdle && repair.isIdle
                 && rollback.isIdle(context) && context.space.isIdle && !topics.hasWaitingMoves
                 && !scrubber.isRunning && transactions.isIdle && !pins.isPausing
             let dueMs = min(context.nowMs + context.limits.idleTickMs, partitions.nextTickMs, watches.nextTickMs)
@@ -139,7 +143,8 @@ package struct Node {
 
     /// Time has passed: every part does what is due.
     private mutating func tick() {
-        tickDisk()
+        if disk.reviewReadOnly(&context) { partitions.wake(.all) }
+        context.syncs.tick(nowMs: context.nowMs)
         // Without the cluster's time a node only forms or finds its ring, and ends its wait for marks.
         guard context.time.standing.isKnown else {
             if context.time.standing == .unavailable { rollback.tick(&context) }
@@ -149,6 +154,7 @@ package struct Node {
         context.signals.tick(nowMs: context.nowMs)
         pins.tick(&context)
         if disk.tick(&context) { partitions.wake(.all) }
+        if diskComparison.tick(&context) { partitions.wake(.all) }
         rollback.tick(&context)
         coordinator.resumeHeld(&context)
         coordinator.tickOperations(&context)
@@ -174,31 +180,7 @@ package struct Node {
         scrubber.tick(nextLog: log, hasDamage: partitions.damagedRecords > 0, &context)
     }
 
-    /// Operators hear when the disk takes no more writes, and when it takes them again.
-    private mutating func tickDisk() {
-        let reason = context.store.readOnlyReason
-        guard isReadOnly != (reason != nil) else { return }
-        isReadOnly.toggle()
-        partitions.wake(.all)
-        if let reason {
-            context.note(
-                .error, "\(context.identity.name) is read-only: \(reason). Writes resume when the disk accepts them.")
-        } else {
-            context.note(.info, "\(context.identity.name) accepts writes again")
-        }
-    }
-
     // MARK: An older image of the disk
-
-    /// Recovery needs the cluster's time. Nothing votes before the first tick or contact that has it.
-    private mutating func actOnOrigin(before input: NodeInput) {
-        switch input {
-        case .tick, .request, .requests, .answer, .answers:
-            isOriginPending = false
-            recoverFromRollback(reportedBy: "its operator says so", era: 0)
-        default: break
-        }
-    }
 
     private mutating func check(_ marks: Marks, from node: NodeID) {
         if let mark = marks.yours, rollback.isBehind(mark, context) {
@@ -208,23 +190,13 @@ package struct Node {
     }
 
     private mutating func recoverFromRollback(reportedBy evidence: String, era: UInt64) {
-        let finding = "\(context.identity.name) runs on an older copy of its data directory (\(evidence))"
-        if origin == .rollbackAccepted || context.ring?.allMembers.count == 1 {
-            context.note(
-                .warning,
-                "\(finding) and serves that copy: acknowledged writes may be lost. Run 'stormo repair' once all nodes are up, and do not repeat the flag at the next start"
-            )
-            replica.acceptRollback(&context)
-        } else {
-            context.note(
-                .error,
-                "\(finding): it recovers from the other nodes before it votes or leads. If a majority of the nodes was restored, start all of them once with --accept-rollback"
-            )
+        if rollbackPolicy.decideRecovery(reportedBy: evidence, &context) {
             partitions.leaveInSyncSets(&context)
             replica.recoverFromRollback(&context)
+        } else {
+            replica.acceptRollback(&context)
         }
         pins.dropAll(&context)
-        context.counters.rollbacks += 1
         rollback.beginEra(after: era, &context)
     }
 
@@ -432,7 +404,7 @@ package struct Node {
         switch message {
         // Keys
         case .readRequest(let read):
-            coordinator.start(.read(read.consistency), key: read.key, for: .client(channel, request), &context)
+            coordinator.start(read, header, for: .client(channel, request), &context)
         case .writeRequest(let write):
             coordinator.start(
                 .write(write.change, write.consistency), key: write.key, for: .client(channel, request),
@@ -505,6 +477,7 @@ package struct Node {
         case .appended(let appended): partitions.receive(appended, from: node, &context)
         case .diskProbe(let probe): disk.receive(probe, from: node, &context)
         case .diskProbed(let answer): disk.receive(answer, from: node, nowMs: context.nowMs)
+        case .diskReport(let report): diskComparison.record(report, of: node, context)
         case .spaceReport(let report): context.space.record(report, of: node, nowMs: context.nowMs)
         case .logQuery(let query): partitions.receive(query, from: node, &context)
         case .logState(let state): partitions.receive(state, from: node, &context)
@@ -525,6 +498,12 @@ extension Node {
     /// Hands over what is to be done, as the shell does after each input. `buffer` must be empty; its storage serves the next
     /// outputs.
     package mutating func takeOutputs(into buffer: inout [NodeOutput]) { swap(&context.outputs, &buffer) }
+
+    /// When the journal's next sync is due. It is `mutating` for the reason given at `client(of:)`.
+    package mutating func syncDemand() -> SyncDemand { context.syncDemand }
+
+    /// The promises that the replica has given without storing them.
+    package var unstoredPromises: UnstoredPromises { context.promises }
 
     /// The bounds and times it goes by.
     package var limits: CoreLimits { context.limits }
@@ -593,7 +572,7 @@ extension Node {
 
     /// What stands where at the moment, by name.
     package var gauges: [NodeStatistics.Item] {
-        coordinator.gauges + partitions.gauges + context.gauges + replica.gauges(context) + watches.gauges
+        coordinator.gauges + partitions.gauges(context) + context.gauges + replica.gauges(context) + watches.gauges
             + disk.gauges(context) + transactions.gauges(context) + pins.gauges + context.spaceGauges
             + repair.gauges(context) + scrubber.statistics + timers.statistics(context)
     }

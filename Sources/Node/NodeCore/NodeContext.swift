@@ -33,6 +33,8 @@ struct NodeContext {
     var signals = SignalBoard()
     /// Keeps ballots from being used twice.
     var ceiling: BallotCeiling
+    var promises: UnstoredPromises
+    var syncs: SyncSchedule
     /// Holds back what must not leave before the disk has it.
     var gate = DurabilityGate()
     /// Steps that wait for reads from the disk.
@@ -67,6 +69,8 @@ struct NodeContext {
         peers = Peers(own: identity.id)
         parked = ParkedSteps(limits: limits.loads)
         ceiling = BallotCeiling(recovered: store.fact(.ballotCeiling))
+        promises = UnstoredPromises(fact: store.fact(.unstoredPromises), ceiling: store.fact(.ballotCeiling))
+        syncs = SyncSchedule(limits: limits.disk)
         ring = store.fact(.ring).flatMap { Ring(encoded: $0) }
         epoch = ring?.epoch ?? .none
     }
@@ -100,14 +104,17 @@ struct NodeContext {
         let time = stamp()
         if Mutation.ballotsReused.isOn { return Ballot(time: time, node: identity.id) }
         raiseCeiling(for: time)
-        return ceiling.allows(time) ? Ballot(time: time, node: identity.id) : nil
+        if ceiling.allows(time) { return Ballot(time: time, node: identity.id) }
+        syncs.endDeferral()
+        return nil
     }
 
     /// Keeps the ceiling ahead of a ballot that is given out or promised.
     mutating func raiseCeiling(for time: HybridTime) {
         guard ceiling.isDue(time, leadMs: limits.ballotCeilingLeadMs), self.time.standing.isKnown else { return }
         let target = ceiling.target(time, leadMs: limits.ballotCeilingLeadMs)
-        ceiling.raise(to: target, at: store.apply(.fact(.ballotCeiling, BallotCeiling.encoded(target))))
+        let sequence = applyDeferred(.fact(.ballotCeiling, BallotCeiling.encoded(target)))
+        ceiling.raise(to: target, at: sequence)
     }
 
     // MARK: Peers and ring

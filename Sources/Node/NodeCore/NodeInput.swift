@@ -88,6 +88,8 @@ package enum NodeOutput: Sendable {
     case send(NodeID, RequestID, Message)
     /// Answer a request on the connection it came from.
     case reply(ChannelID, RequestID, Message)
+    /// Tell a client the version that its write is about to be proposed under, before the accepts leave.
+    case announce(ChannelID, RequestID, Ballot)
     /// Bring the data of these reads into memory, then hand in `NodeInput.loaded`, even if reading failed.
     case load(LoadID, [StoreRead])
     /// A ring is in force.

@@ -78,6 +78,9 @@ package protocol NodeStore: AnyObject {
     /// The last entry that was applied.
     var latest: JournalSequence { get }
 
+    /// How long the disk took for the last sync, in microseconds.
+    var lastSyncUs: UInt64 { get }
+
     /// Bytes of keys that wait for the journal or a flush; replicas refuse writes above their bound.
     var backlogBytes: Int { get }
 

@@ -7,6 +7,8 @@ struct Peers {
     let own: NodeID
     /// Everybody the membership knows, in the order of their ids.
     private(set) var members: [MemberInfo] = []
+    /// Those of them that are suspected, dead or gone.
+    private(set) var suspects: [NodeID] = []
     /// The nodes that messages can be sent to, in the order in which they came.
     private(set) var connected: [NodeID]
 
@@ -26,6 +28,8 @@ struct Peers {
 
     /// The nodes that have withdrawn because their disks are slow (`DiskMonitor`); this node may be among them.
     private(set) var withdrawn: [NodeID] = []
+    /// The nodes whose disks are many times slower than the others (`DiskComparison`); this node may be among them.
+    private(set) var trailing: [NodeID] = []
 
     init(own: NodeID) {
         self.own = own
@@ -45,6 +49,8 @@ struct Peers {
     }
 
     mutating func update(_ member: MemberInfo) {
+        suspects.removeAll { $0 == member.identity.id }
+        if member.state != .alive, member.identity.id != own { suspects.append(member.identity.id) }
         if let index = members.firstIndex(where: { $0.identity.id == member.identity.id }) {
             members[index] = member
         } else {
@@ -57,6 +63,8 @@ struct Peers {
 
     mutating func set(withdrawn: [NodeID]) { self.withdrawn = withdrawn }
 
+    mutating func set(trailing: [NodeID]) { self.trailing = trailing }
+
     mutating func set(_ node: NodeID, features: ProtocolFeatures) {
         self.features[node] = features
         sharedFeatures.formIntersection(features)
@@ -65,6 +73,7 @@ struct Peers {
     mutating func forget(_ node: NodeID) {
         features[node] = nil
         members.removeAll { $0.identity.id == node }
+        suspects.removeAll { $0 == node }
         met.remove(node)
     }
 
@@ -89,6 +98,13 @@ struct Peers {
     func lacks(_ feature: ProtocolFeatures, at node: NodeID) -> Bool {
         !sharedFeatures.contains(feature) && features[node]?.contains(feature) == false
     }
+
+    /// Whether any node is known to lack a feature, as during a rolling upgrade.
+    func includesNode(lacking feature: ProtocolFeatures) -> Bool {
+        !sharedFeatures.contains(feature) && features.values.contains { !$0.contains(feature) }
+    }
+
+    func isTrailing(_ node: NodeID) -> Bool { trailing.contains(node) }
 
     /// What the membership says of a node; nil when it has not met it.
     func state(of node: NodeID) -> MemberState? { members.first { $0.identity.id == node }?.state }

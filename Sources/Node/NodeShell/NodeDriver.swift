@@ -25,8 +25,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
     private var ticker: Ticker?
     private var bootstrapReports: RepeatedTask?
     private var nextMaintenanceMs: UInt64 = 0
-    /// From then on a node that everyone has refused gives up.
-    private let refusedAfterMs: UInt64
+    private let syncs: SyncStarter
     private(set) var traffic = Traffic()
     private(set) var unread: UnreadAnswers
     private(set) var clocks = PeerClocks()
@@ -47,18 +46,13 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
     private(set) var bulkLinks: [NodeID: PeerLink] = [:]
     private(set) var bulk: [NodeID: Connection] = [:]
     private var controlLinks: [String: PeerLink] = [:]
-    private var hasJoined = false
     /// Who answers at the seeds, as the core knows it; of no interest any more once there is a ring.
     private var seedMembers: [NodeID]?
     private var hasRing = false
-    private var refusals: [String: ErrorMessage] = [:]
-    /// A refusal that came after `refusedAfterMs`. An earlier one may be from a peer that has died since.
-    private var lateRefusal: String?
-    private var failedHandshakes = LogPause()
+    private var handshakes: HandshakeFailures
     private var spareOutputs: [NodeOutput] = []
     private var prefetcher = KeyPrefetcher()
-    // Connections that were written to since the last flush.
-    private var unflushed: [Connection] = []
+    private var unflushed = UnflushedConnections()
 
     /// Where others connect to; given once it listens.
     weak var listener: Listener?
@@ -78,7 +72,8 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
         self.logger = logger
         directory = configuration.storage.directory
         revoked = RevokedCertificates(directory: directory, credentials: transport.credentials)
-        refusedAfterMs = SystemClock.monotonicMs + configuration.refusedTimeoutMs
+        handshakes = HandshakeFailures(givesUpAfterMs: SystemClock.monotonicMs + configuration.refusedTimeoutMs)
+        syncs = SyncStarter(eventLoop: eventLoop, storage: storage)
         unread = UnreadAnswers(bytesMax: configuration.unreadBytesMax, nodeName: configuration.name)
         var random = SystemRandomNumberGenerator()
         observer = NodeObserver(of: configuration, logger: logger, seed: random.next())
@@ -130,7 +125,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
             storage.maintain(nowMs: nowMs)
             for line in storage.takeWarnings() { observer.note(.warning, "\(transport.identity.name) \(line)") }
             if let damage = storage.damage { onFailure?(.storage(.corrupt(damage))) }
-            if !hasJoined, let lateRefusal { onFailure?(.refused(lateRefusal)) }
+            if let refusal = handshakes.fatalRefusal { onFailure?(.refused(refusal)) }
             if withdrawn.isDue(nowMs: nowMs) { reviewCredentials(nowMs: nowMs) }
         }
         planTick()
@@ -207,6 +202,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
         eventLoop.assertInEventLoop()
         isStopped = true
         ticker.take()?.stop()
+        syncs.cancelPause()
         wake.take()?.cancel()
         bootstrapReports.take()?.cancel()
         for link in bulkLinks.values { link.stop() }
@@ -242,7 +238,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
     private func askForClocks(on connection: Connection) {
         guard let (message, id) = clock.beginRequest(on: connection) else { return }
         connection.send(message, requestID: id, answer: false)
-        flushLater(connection)
+        unflushed.add(connection)
     }
 
     private func handle(_ input: NodeInput) {
@@ -276,7 +272,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
                         message, requestID: request, answer: false, trace: trace, stamp: stamp,
                         compressed: round?.request == request ? round?.body : nil)
                     if let body, request != .oneWay, message.type == .accept { round = (request, body) }
-                    flushLater(connection)
+                    unflushed.add(connection)
                 case .reply(RevokedCertificates.channel, _, let answer):
                     for line in revoked.apply(answer) { observer.note(.info, "\(transport.identity.name) \(line)") }
                 case .reply(let channel, let request, let answer):
@@ -284,7 +280,11 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
                     observer.replying(message, to: channel, request) { name(of: $0) }
                     guard let connection = channels[channel] else { continue }
                     connection.send(message, requestID: request, answer: true, stamp: stamp)
-                    flushLater(connection)
+                    unflushed.add(connection)
+                case .announce(let channel, let request, let version):
+                    guard let client = channels[channel], client.features.contains(.sixthRelease) else { continue }
+                    client.send(.announcement(of: version), requestID: request, answer: false, stamp: stamp)
+                    unflushed.add(announcingTo: client)
                 case .load(let id, let reads): storage.load(id, reads)
                 case .ring(let ring): join(ring)
                 case .note(let level, let text): note(level, text)
@@ -292,10 +292,6 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
             }
         }
         swap(&outputs, &spareOutputs)
-    }
-
-    private func flushLater(_ connection: Connection) {
-        if !exchange(&connection.awaitsFlush, with: true) { unflushed.append(connection) }
     }
 
     /// A node's name for people.
@@ -306,9 +302,9 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
     /// The end of a turn of the loop: one journal job and one write for each connection, whatever has accumulated.
     private func finishTurn() {
         isTurnEndDue = false
-        storage.commit()
+        syncs.commit(core.syncDemand())
         storage.submitLoads()
-        while let connection = unflushed.popLast() { connection.flush() }
+        while let connection = unflushed.next() { connection.flush() }
         planTick()
     }
 
@@ -481,8 +477,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
         if connection.purpose == .bulk { handle(.peerFeatures(connection.peer.id, connection.features)) }
         switch (connection.purpose, connection.isOutgoing) {
         case (.control, let isOutgoing):
-            refusals[connection.remoteAddress] = nil
-            hasJoined = true
+            handshakes.recordSuccess(with: connection.remoteAddress)
             let dialled = isOutgoing ? controlLinks.first { $0.value.connection === connection }?.key : nil
             gossip(.connected(connection.peer, address: dialled ?? connection.peer.address))
         case (.bulk, true):
@@ -556,7 +551,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
 
     /// The loop runs its tasks after reading every socket that was ready, so those reads share one commit and one write per peer.
     func connectionReadCompleted(_ connection: Connection) {
-        flushLater(connection)
+        unflushed.add(connection)
         guard !exchange(&isTurnEndDue, with: true) else { return }
         eventLoop.execute { [self] in if isTurnEndDue, !isStopped { finishTurn() } }
     }
@@ -565,7 +560,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
         traffic.closed(connection)
         guard !isStopped else { return }
         logger.debug("connection to \(connection.peer.name) (\(connection.remoteAddress)) ended: \(reason)")
-        unflushed.removeAll { $0 === connection }
+        unflushed.remove(connection)
         observer.taps.forget(connection)
         clock.forget(connection)
         if connection.purpose == .control { return gossip(.disconnected(connection.peer.id)) }
@@ -580,18 +575,10 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
     }
 
     func handshakeFailed(with remoteAddress: String, isOutgoing: Bool, reason: CloseReason) {
-        if case .refusedByPeer(let error) = reason, SystemClock.monotonicMs > refusedAfterMs {
-            lateRefusal = "\(remoteAddress) refused this node: \(error.detail)"
-        }
-        if case .refusedByPeer(let error) = reason, refusals[remoteAddress] != error {
-            refusals[remoteAddress] = error
-            observer.note(.error, "\(remoteAddress) refused this node: \(error.detail)")
-        } else if !isOutgoing, !isDraining, !isStarting,
-            let skipped = failedHandshakes.next(nowMs: SystemClock.monotonicMs)
-        {
-            let others = skipped == 0 ? "" : "; so did \(skipped) others, without a line of their own"
-            observer.note(.warning, "connection from \(remoteAddress) ended before its handshake: \(reason)\(others)")
-        }
+        let isExpected = isOutgoing || isDraining || isStarting
+        let line = handshakes.record(
+            reason, with: remoteAddress, isExpected: isExpected, nowMs: SystemClock.monotonicMs)
+        if let (level, text) = line { note(level, text) }
     }
 
     func lookupFailed(_ line: String) { observer.note(.warning, line) }

@@ -13,6 +13,7 @@ final class StorageCounters: Sendable {
     let journalSyncNs = Atomic<UInt64>(0)
     /// The longest of them, in nanoseconds.
     let journalSyncNsMax = Atomic<UInt64>(0)
+    let lastJournalSyncNs = Atomic<UInt64>(0)
     /// Commits that the disk refused.
     let journalFailures = Atomic<UInt64>(0)
     /// Commits that had to wait for a segment.

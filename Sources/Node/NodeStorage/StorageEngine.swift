@@ -61,6 +61,8 @@ package final class StorageEngine: NodeStore {
     private var expectsSeal = false
     private var owesCompaction = false
     private var activity = KeyActivity()
+    /// While set, `commit` starts no sync for the entries alone.
+    package var holdsEntries = false
 
     init(_ parts: StorageParts) throws(StorageOpenError) {
         let context = parts.context
@@ -148,7 +150,7 @@ package final class StorageEngine: NodeStore {
     /// with the next call after the notice. Also takes over what the background has finished.
     package func commit() {
         collect()
-        guard !isClosed, pending.records > 0 || !outgoing.isEmpty, journal.isIdle else { return }
+        guard !isClosed, pending.records > 0 && !holdsEntries || !outgoing.isEmpty, journal.isIdle else { return }
         queuePending()
         let jobs = outgoing
         outgoing = []
@@ -158,6 +160,12 @@ package final class StorageEngine: NodeStore {
             pending = spare
         }
     }
+
+    /// Whether entries wait although the journal is idle.
+    package var awaitsCommit: Bool { pending.records > 0 && journal.isIdle }
+
+    /// See `NodeStore`.
+    package var lastSyncUs: UInt64 { counters.lastJournalSyncNs.value / 1_000 }
 
     /// Hands the active memtables to the background though they are not full. For tests, and before the directory is copied.
     package func flush() {

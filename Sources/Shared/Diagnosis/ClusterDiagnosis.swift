@@ -37,7 +37,7 @@ package struct ClusterDiagnosis {
         let groups: [[Problem]] = [
             keys(ring), restore, lostDirectories, nodes, ClusterTimeHealth(answers).problems, clocks.problems,
             StoredDamage(answers, labels).problems,
-            ConnectionMatrix(answers, labels).problems, PartitionHealth(cluster).problems(answers, labels),
+            ConnectionMatrix(answers, labels).problems, PartitionHealth(answers).problems(answers, labels),
             Delays(answers).problems, EarlySigns(answers, labels).problems, QueueHealth(answers).problems,
             KeyStorageHealth(answers).problems, BackupHealth(answers.backups).problems,
         ]
@@ -243,7 +243,7 @@ package struct ClusterDiagnosis {
         var notes = Redundancy(answers).notes + Delays(answers).notes + QueueHealth(answers).notes
         notes += UnfinishedUpgrade(answers).notes + ClusterTimeHealth(answers).notes + SlowLinks(answers).notes
         notes += StoredDamage(answers, labels).notes
-        notes += KeyStorageHealth(answers).notes
+        notes += KeyStorageHealth(answers).notes + TrailingNodes(answers.statistics).notes(labels)
         notes += BackupHealth(answers.backups).notes
         for member in members {
             func statistic(_ statistic: Statistic) -> UInt64 { self.statistic(statistic, of: member.id) }

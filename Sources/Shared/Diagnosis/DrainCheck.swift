@@ -71,11 +71,11 @@ package struct DrainCheck {
         do throws(ClientError) { topics = try answers.topics.get() } catch {
             return [Obstacle("the topics are not known (\(error))")]
         }
-        let health = PartitionHealth(answers.cluster)
+        let health = PartitionHealth(answers)
         return topics.sorted { $0.name < $1.name }.compactMap { topic in
             let affected = topic.partitions.filter { partition in
                 guard partition.replicas.contains(where: stopping.contains) else { return false }
-                let left = partition.inSync.filter { !stopping.contains($0) && answers.cluster.state(of: $0) == .alive }
+                let left = Set(partition.replicas).subtracting(stopping).subtracting(health.missing(of: partition))
                 return left.count < health.needed(partition, topic)
             }
             guard let first = affected.first else { return nil }

@@ -26,16 +26,20 @@ package struct PartitionHealth {
     }
 
     private let cluster: ClusterState
+    private let trailing: TrailingNodes
 
-    /// Judges by what the membership says in `cluster`.
-    package init(_ cluster: ClusterState) { self.cluster = cluster }
+    /// Judges by what the membership and the nodes say.
+    package init(_ answers: ClusterAnswers) {
+        cluster = answers.cluster
+        trailing = TrailingNodes(answers.statistics)
+    }
 
     private func isAlive(_ node: NodeID) -> Bool { cluster.state(of: node) == .alive }
 
     /// The replicas of a partition that are down or behind. A dead one may still be in the in-sync set, which never gets
     /// smaller than publishing needs.
     package func missing(of partition: PartitionInfo) -> [NodeID] {
-        partition.replicas.filter { !partition.inSync.contains($0) || !isAlive($0) }
+        partition.replicas.filter { !trailing.isCurrent($0, in: partition) || !isAlive($0) }
     }
 
     /// How many replicas in sync a partition needs to take records.

@@ -24,7 +24,8 @@ import Wire
         let outcomes = try keys.map { try StoredOutcome(cells[$0]?.value(atMs: 0) ?? []) }
         #expect(outcomes.map(\.digest) == [10, 20])
         #expect(outcomes.map { $0.response.writes.map(\.number) } == [[1], [2, 3]])
-        #expect(try !evaluate(minimum: 2).hasEffects)
+        let refused = try evaluate(minimum: 2)
+        #expect(refused.cells.isEmpty && refused.publishes.isEmpty)
     }
 
     @Test func `a part whose key has an outcome, or was not read, stops the commit`() throws {

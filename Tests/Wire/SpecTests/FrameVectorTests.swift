@@ -114,6 +114,7 @@ struct FrameVector: Decodable {
             ("diskProbe", .diskProbe(DiskProbe(round: 7, isWithdrawn: true))),
             ("spaceReport", .spaceReport(SpaceReport(isReadOnly: true, outcomePercent: 90))),
             ("diskProbed", .diskProbed(DiskProbed(round: 7, syncMs: 2))),
+            ("diskReport", .diskReport(DiskReport(syncUs: 30_000, isTrailing: true))),
             ("clockRequest", .clockRequest),
             (
                 "clockReading",

@@ -20,17 +20,33 @@ struct DiskMonitor {
     /// When each withdrawal ends unless it is renewed, this node's own included.
     private var withdrawals: [(node: NodeID, untilMs: UInt64)] = []
     private var withdrawalsTotal: UInt64 = 0
+    /// Whether the last tick found a disk that takes no writes.
+    private var isReadOnly = false
 
     init(limits: CoreLimits.Disk) { self.limits = limits }
 
     /// Whether `tick` has nothing to do.
-    var isIdle: Bool { syncs.waitMs == nil && withdrawals.isEmpty }
+    var isIdle: Bool { syncs.waitMs == nil && withdrawals.isEmpty && !isReadOnly }
 
     // MARK: The own disk
 
+    /// Logs when the disk takes no more writes, and when it takes them again. Returns whether that has changed.
+    mutating func reviewReadOnly(_ context: inout NodeContext) -> Bool {
+        let reason = context.store.readOnlyReason
+        guard isReadOnly != (reason != nil) else { return false }
+        isReadOnly.toggle()
+        if let reason {
+            context.note(
+                .error, "\(context.identity.name) is read-only: \(reason). Writes resume when the disk accepts them.")
+        } else {
+            context.note(.info, "\(context.identity.name) accepts writes again")
+        }
+        return true
+    }
+
     /// Starts timing a sync if an entry waits for one. Called after every input.
     mutating func timePendingEntries(_ context: inout NodeContext) {
-        guard syncs.waitMs == nil, context.store.latest > context.gate.durable else { return }
+        guard syncs.waitMs == nil, context.needsSync else { return }
         syncs.begin(nowMs: context.nowMs)
     }
 
@@ -43,7 +59,7 @@ struct DiskMonitor {
         let (own, before) = (context.identity.id, context.peers.withdrawn)
         let slowMs = slowSyncMs(context)
         // A node that can give out no ballot leaves its clients and partitions in the same way.
-        if context.time.standing == .behindOwnFloor, formQuorum(context, peers: context.peers.isAvailable) {
+        if context.time.standing == .behindOwnFloor, context.peersFormQuorum(context.peers.isAvailable) {
             renewWithdrawal(of: own, untilMs: context.nowMs + limits.returnMs)
         }
         guard slowMs != nil || !withdrawals.isEmpty else { return false }
@@ -51,7 +67,7 @@ struct DiskMonitor {
             renewWithdrawal(of: own, untilMs: context.nowMs + limits.returnMs)
         }
         // A slow replica is better than none.
-        let isNeeded = before.contains(own) && !formQuorum(context) { context.peers.isAvailable($0) }
+        let isNeeded = before.contains(own) && !context.peersFormQuorum(context.peers.isAvailable)
         withdrawals.removeAll { $0.untilMs <= context.nowMs || $0.node == own && isNeeded }
         context.peers.set(withdrawn: withdrawals.map(\.node))
         let hasChanged = context.isWithdrawn != before.contains(own)
@@ -72,7 +88,7 @@ struct DiskMonitor {
 
     /// Whether peers that have answered two probes quickly form a quorum for every key. One answer could follow a stall that all shared.
     private func areQuicker(than slowMs: UInt64, _ context: NodeContext) -> Bool {
-        formQuorum(context) { node in
+        context.peersFormQuorum { node in
             context.peers.isAvailable(node)
                 && probed.contains {
                     $0.node == node && context.nowMs < $0.atMs + limits.overdueMs
@@ -81,16 +97,10 @@ struct DiskMonitor {
         }
     }
 
-    private func formQuorum(_ context: NodeContext, peers isCounted: (NodeID) -> Bool) -> Bool {
-        guard let ring = context.ring else { return false }
-        let members = ReplicaSet(allOf: ring)
-        return members.isQuorum(members.bits { $0 != context.identity.id && isCounted($0) })
-    }
-
     private mutating func probe(_ context: inout NodeContext) {
         nextProbeMs = context.nowMs + limits.probeIntervalMs
         // A withdrawn node gets no writes, and still has to find out when its disk is back.
-        if context.isWithdrawn, syncs.waitMs == nil { writeProbeEntry(context) }
+        if context.isWithdrawn, syncs.waitMs == nil { context.writeProbeEntry() }
         // The round is the time, from which the answer's delay follows.
         let probe = DiskProbe(round: context.nowMs, isWithdrawn: context.isWithdrawn)
         for node in context.peers.connected where node != context.identity.id {
@@ -124,7 +134,7 @@ struct DiskMonitor {
         guard probe.round != 0, waitMs < limits.overdueMs, context.store.readOnlyReason == nil else { return }
         let lastMs = syncs.last.flatMap { context.nowMs < $0.atMs + SyncTimes.windowMs ? $0.tookMs : nil } ?? 0
         // A disk that is known to be slow is not tried again: slow nodes would keep each other writing.
-        if syncs.waitMs == nil, lastMs < limits.slowMs { writeProbeEntry(context) }
+        if syncs.waitMs == nil, lastMs < limits.slowMs { context.writeProbeEntry() }
         let answer = DiskProbed(round: probe.round, syncMs: UInt32(clamping: max(waitMs, lastMs)))
         context.send(.diskProbed(answer), to: node, after: context.store.latest)
     }
@@ -148,16 +158,24 @@ struct DiskMonitor {
         }
     }
 
-    /// Makes the journal sync without changing anything.
-    private func writeProbeEntry(_ context: NodeContext) {
-        _ = context.store.apply(.fact(.peers, context.store.fact(.peers) ?? []))
-    }
-
     /// The state of the disk, as statistics.
     func gauges(_ context: NodeContext) -> [NodeStatistics.Item] {
         syncs.gauges(nowMs: context.nowMs) + [
             Statistic.withdrawn.item(context.isWithdrawn ? 1 : 0),
             Statistic.withdrawals.item(withdrawalsTotal),
+            Statistic.trailing.item(context.peers.isTrailing(context.identity.id) ? 1 : 0),
         ]
     }
+}
+
+extension NodeContext {
+    /// Whether the other nodes that pass a test form a quorum for every key.
+    func peersFormQuorum(_ isCounted: (NodeID) -> Bool) -> Bool {
+        guard let ring else { return false }
+        let members = ReplicaSet(allOf: ring)
+        return members.isQuorum(members.bits { $0 != identity.id && isCounted($0) })
+    }
+
+    /// Makes the journal sync without changing anything.
+    func writeProbeEntry() { _ = store.apply(.fact(.peers, store.fact(.peers) ?? [])) }
 }

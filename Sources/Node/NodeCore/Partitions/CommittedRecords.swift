@@ -25,14 +25,14 @@ extension PartitionReplicas {
 
     /// Stores a high watermark that has moved, so that a restart does not forget which records are committed. Nothing waits
     /// for this entry.
-    func saveHighWatermark(of partition: Partition, _ context: NodeContext) {
+    func saveHighWatermark(of partition: Partition, _ context: inout NodeContext) {
         guard context.nowMs >= partition.savedHighWatermark.nextMs else { return }
         partition.savedHighWatermark.nextMs = context.nowMs + limits.highWatermarkSaveMs
         guard let facts = partition.log?.facts, facts.highWatermark != partition.savedHighWatermark.offset,
             context.store.acceptsDeletions
         else { return }
         partition.savedHighWatermark.offset = facts.highWatermark
-        _ = context.store.apply(.log(partition.id, facts))
+        _ = context.applyDeferred(.log(partition.id, facts))
     }
 
     /// Ends a refusal that the configuration has made obsolete, and reports one that stands.

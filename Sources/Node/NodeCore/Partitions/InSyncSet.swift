@@ -16,13 +16,14 @@ extension PartitionReplicas {
             let isOther = follower.logID != member.logID && follower.logID != 0
             let isSlow =
                 context.peers.isWithdrawn(follower.node) || holdsUp(follower, primary, fewest: fewest, context)
+                || isSpared(follower.node, by: primary, context)
             if isSilent || isOther || isSlow, configuration.inSync.count > fewest {
                 configuration.inSync.removeAll { $0 == member }
             }
         }
         for follower in primary.followers where follower.logID != 0 && !follower.isProbing {
             let member = LogMember(node: follower.node, logID: follower.logID)
-            guard !configuration.inSync.contains(member),
+            guard !configuration.inSync.contains(member), !isSpared(follower.node, by: primary, context),
                 !context.peers.isWithdrawn(follower.node) || configuration.inSync.count < fewest,
                 // The longer timeout of an idle partition must not bring back a follower that a publish has just removed.
                 !isSilent(follower, for: limits.inSyncTimeoutMs, context),
@@ -186,10 +187,11 @@ extension PartitionReplicas {
 
     /// When nothing is in motion, the leadership goes to whom it is meant for.
     private mutating func restOnPreferred(_ partition: Partition, _ primary: Primary, _ context: inout NodeContext) {
-        guard let preferred = primary.configuration.wanted.first, preferred != context.identity.id, primary.isReady,
+        guard let preferred = preferredPrimary(of: primary.configuration, context), preferred != context.identity.id,
+            primary.isReady,
             primary.configuration.inSync.contains(where: { $0.node == preferred }),
             // Who has to go does not wait.
-            !primary.configuration.wanted.contains(context.identity.id)
+            !primary.configuration.wanted.contains(context.identity.id) || context.peers.isTrailing(context.identity.id)
                 || context.nowMs >= primary.beganMs + limits.preferredPrimaryMs,
             context.nowMs >= partition.nextResignMs, readySuccessors(of: primary, context).contains(preferred)
         else {

@@ -25,9 +25,9 @@ extension PartitionReplicas {
             primary.followers[index].next = first
         }
         // Who is not in the set holds nobody up.
-        let isThrottled = !primary.configuration.inSync.contains {
-            $0.node == follower.node && $0.logID == follower.logID
-        }
+        let isThrottled =
+            !primary.configuration.inSync.contains(LogMember(node: follower.node, logID: follower.logID))
+            && !trailsClosely(follower, primary, context)
         while primary.followers[index].next < end,
             primary.followers[index].inFlightBytes < limits.appendWindowBytes
         {
@@ -172,6 +172,7 @@ extension PartitionReplicas {
         tickLeadershipCheck(partition, primary, &context)
         expireProduces(primary, &context)
         for index in primary.followers.indices { tickFollower(partition, primary, index, &context) }
+        awaitNeededFollowers(partition, primary, &context)
         reviewInSyncSet(partition, primary, &context)
         // Full followers answer at the start of a leadership only; those that still answer after it have room.
         let awaitsFollowers =

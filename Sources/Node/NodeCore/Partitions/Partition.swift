@@ -178,8 +178,8 @@ final class Primary {
     var isChanging = false
     /// Whether no more publishes are taken, since another node takes over as soon as those under way are answered.
     var isHandingOver = false
-    /// Whether a replica is not in sync.
-    var isUnderReplicated: Bool { configuration.inSync.count < configuration.replicas.count }
+    /// The trailing followers that the high watermark waits for, in the in-sync set or not.
+    var awaited: [NodeID] = []
     /// When the epoch began.
     let beganMs: UInt64
     /// When a replica was taken out of the configuration last in this epoch; 0 for never.

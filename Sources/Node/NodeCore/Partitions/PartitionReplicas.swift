@@ -172,7 +172,7 @@ struct PartitionReplicas {
 
     private mutating func visit(_ id: PartitionID, _ context: inout NodeContext) {
         guard let partition = partitions[id] else { return turns.release(id) }
-        saveHighWatermark(of: partition, context)
+        saveHighWatermark(of: partition, &context)
         switch partition.role {
         case .primary: tickPrimary(partition, &context)
         case .follower(let follower) where follower.comparison != nil:
@@ -269,14 +269,14 @@ struct PartitionReplicas {
     var leadsWithOthers: Bool { partitions.all.contains { $0.primary?.configuration.inSync.count ?? 0 > 1 } }
 
     /// What this node is to its partitions.
-    var gauges: [NodeStatistics.Item] {
+    func gauges(_ context: NodeContext) -> [NodeStatistics.Item] {
         var (led, underReplicated, inConflict, damaged): (UInt64, UInt64, UInt64, UInt64) = (0, 0, 0, 0)
         for partition in partitions.all {
             if partition.isDamaged { damaged += 1 }
             switch partition.role {
             case .primary(let primary):
                 led += 1
-                if primary.isUnderReplicated { underReplicated += 1 }
+                if isUnderReplicated(primary, context) { underReplicated += 1 }
             case .follower(let follower), .candidate(let follower): if follower.refusedEpoch != nil { inConflict += 1 }
             }
         }

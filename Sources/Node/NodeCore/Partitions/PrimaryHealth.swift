@@ -35,8 +35,12 @@ extension PartitionReplicas {
             let state = code == .readOnly ? "is read-only" : code == .notReady ? "does not answer" : "cannot be reached"
             return "\(context.name(of: node)) \(state)"
         }
+        let joining = primary.followers.count { follower in
+            context.peers.isTrailing(follower.node) && primary.fault(of: follower.node, context) == nil
+                && !primary.configuration.inSync.contains { $0.node == follower.node }
+        }
         return ErrorMessage(
-            code: last?.code ?? .noQuorum,
+            code: healthy + joining >= primary.inSyncMinimum ? .notReady : last?.code ?? .noQuorum,
             detail: "\(primary.inSyncMinimum) in-sync replicas are needed for partition "
                 + "\(label(partition.id)), and \(cause ?? "it has \(healthy)")")
     }

@@ -133,7 +133,10 @@ extension PartitionReplicas {
     /// Moves the high watermark to what every set that may be in force has on disk, and answers who waited for it.
     mutating func advanceHighWatermark(_ partition: Partition, _ context: inout NodeContext) {
         guard let primary = partition.primary else { return }
-        let committed = primary.committed(own: context.identity.id)
+        var committed = primary.committed(own: context.identity.id)
+        for node in primary.awaited {
+            committed = min(committed, primary.followers.first { $0.node == node }?.acknowledged ?? .max)
+        }
         guard committed > primary.highWatermark else { return }
         primary.highWatermark = committed
         partition.log?.facts.highWatermark = committed

@@ -18,6 +18,7 @@ extension PartitionReplicas {
         else { return false }
         return context.peers.isAvailable(follower.node) && !context.peers.isOlder(follower.node)
             && primary.configuration.inSync.contains(LogMember(node: follower.node, logID: follower.logID))
+                != isSpared(follower.node, by: primary, context)
     }
 
     /// A read-only primary needs the repeated heartbeats to find a successor that has room.

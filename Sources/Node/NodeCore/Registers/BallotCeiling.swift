@@ -42,6 +42,11 @@ struct BallotCeiling {
         HybridTime(milliseconds: max(time, floor).milliseconds + leadMs)
     }
 
+    /// The entry with which the ceiling on disk reaches a time; nil if none does.
+    func entry(covering time: HybridTime) -> JournalSequence? {
+        time <= persisted ? .start : raising.flatMap { time <= $0.to ? $0.at : nil }
+    }
+
     /// A higher ceiling has been applied under `sequence`.
     mutating func raise(to time: HybridTime, at sequence: JournalSequence) { raising = (time, sequence) }
 

@@ -22,11 +22,46 @@ extension RegisterCoordinator {
         guard !operation.versions.isEmpty, !Mutation.boundRefusedWithoutCommit.isOn else {
             return refusePastBound(operation, &context)
         }
-        let present = newest ?? Cell(version: operation.ballot, base: .zero, content: .tombstone, expiryMs: nil)
+        let present = newest ?? operation.emptyCell
         propose(operation, present, ballot: operation.ballot, .then(Self.boundPassed), &context)
+    }
+
+    /// Begins a client's read, which may be the one that settles a bounded write.
+    @inline(__always)
+    mutating func start(_ read: ReadRequest, _ header: FrameHeader, for client: Requester, _ context: inout NodeContext)
+    {
+        let bound = read.consistency == .serial ? header.versionBound : nil
+        start(.read(read.consistency), key: read.key, for: client, versionBound: bound, &context)
+    }
+
+    /// Lets a client that loses this node tell its own change from an equal one of another client.
+    @inline(__always)
+    func announce(_ version: Ballot, of operation: Operation, _ context: inout NodeContext) {
+        guard operation.versionBound != nil, case .write(let change, _) = operation.goal,
+            LostChange.isAnnounced(change, of: operation.key),
+            case .client(let channel, let request) = operation.requester
+        else { return }
+        context.outputs.append(.announce(channel, request, version))
     }
 
     private static var boundPassed: OperationResult {
         .failed(.boundPassed, "the write was delayed beyond the bound of its version: send it again without one")
     }
+}
+
+extension Operation {
+    /// Whether it must not use a ballot that was promised before its request was stamped.
+    var needsFreshBallot: Bool {
+        guard versionBound != nil, case .write(let change, _) = goal else { return false }
+        return LostChange.needsFreshBallot(change, of: key) && !RetryMutation.creationTakesPromisedPath.isOn
+    }
+
+    /// The cell that a serial read commits. A bounded one also commits an empty register, or a value that only a silent node has
+    /// accepted could still be chosen.
+    func cellToCommit(given newest: Cell?) -> Cell? {
+        guard versionBound != nil, !RetryMutation.emptyKeyUnfenced.isOn else { return newest }
+        return newest == nil || newest == .neverWritten ? emptyCell : newest
+    }
+
+    fileprivate var emptyCell: Cell { Cell(version: ballot, base: .zero, content: .tombstone, expiryMs: nil) }
 }

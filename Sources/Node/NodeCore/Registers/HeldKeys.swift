@@ -210,6 +210,7 @@ extension NodeContext {
 
     fileprivate func isOverdue(_ intent: Intent) -> Bool {
         max(wallMs, clock.latest.milliseconds) >= intent.attempt.time.milliseconds + limits.transactions.overdueMs
+            || isDead(intent.attempt.node)
     }
 }
 

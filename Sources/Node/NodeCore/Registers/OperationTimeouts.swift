@@ -18,13 +18,15 @@ extension RegisterCoordinator {
                 if sendElsewhereIfWithdrawn(operation, &context) { continue }
                 guard !context.store.acceptsDeletions, let reason = context.store.readOnlyReason else { continue }
                 finish(operation, .failed(.readOnly, "\(context.identity.name) takes no writes: \(reason)"), &context)
+            case .fanningOut where context.callsSilentNode(operation): refuseUnreachable(operation, &context)
             case .awaitingRelease(let untilMs): tickWaiter(operation, untilMs: untilMs, &context)
             case .reading where context.nowMs >= operation.roundStartedMs + limits.readHedgeMs:
                 hedge(operation, &context)
             case .accepting, .preparing, .writingBack, .queryingBallots, .awaitingLate:
                 // Round trips longer than the timeout would never be answered in time.
                 let patienceMs = limits.roundTimeoutMs << UInt64(min(operation.attempts, 2))
-                guard context.nowMs >= operation.roundStartedMs + patienceMs else { continue }
+                guard context.nowMs >= operation.roundStartedMs + patienceMs || context.isStuckOnSuspects(operation)
+                else { continue }
                 operation.answered |= operation.asked
                 advance(operation, &context)
             default: break

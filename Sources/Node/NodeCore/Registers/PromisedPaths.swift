@@ -133,14 +133,15 @@ extension RegisterCoordinator {
     mutating func runFast(_ operation: Operation, _ context: inout NodeContext) -> Bool {
         let key = operation.key
         guard !collisions.isHot(key, nowMs: context.nowMs), let path = promisedPaths.take(key) else { return false }
-        guard !path.isOutdated(for: operation.goal) else { return false }
+        // The other replicas have probably raised their floors too, and would refuse the ballot.
+        guard !path.isOutdated(for: operation.goal), path.ballot > context.promises.floor else { return false }
         if let intent = operation.obstacle(on: path.newest.cell) {
             // The ballot is unused, and saves the release its prepare.
             promisedPaths.remember(key, path, max: limits.promisedPathsMax, bytesMax: limits.promisedPathsBytesMax)
             wait(operation, for: intent, &context)
             return true
         }
-        guard path.serves(operation.goal) else { return false }
+        guard path.serves(operation.goal), !operation.needsFreshBallot else { return false }
         // The promise may be forgotten with a tombstone when it is old enough.
         guard path.ballot.time.milliseconds + context.limits.resolveAgeMaxMs > context.clock.latest.milliseconds
         else { return false }

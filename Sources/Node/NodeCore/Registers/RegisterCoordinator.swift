@@ -359,7 +359,9 @@ struct RegisterCoordinator {
         }
         switch purpose {
         case .read:
-            guard var newest else { return finish(operation, .read(nil), &context) }
+            guard var newest = operation.cellToCommit(given: newest) else {
+                return finish(operation, .read(nil), &context)
+            }
             let ballot = operation.ballot
             if case .expirySweep = operation.requester { newest = newest.swept(under: ballot, context.limits) }
             if Mutation.reacceptChangesVersion.isOn { newest.version = ballot }
@@ -412,6 +414,7 @@ struct RegisterCoordinator {
             if let refusal = context.claimRefusal(of: operation, writing: cell, over: newest) {
                 return finish(operation, .failed(refusal.code, refusal.detail), &context)
             }
+            announce(cell.version, of: operation, &context)
             propose(operation, cell, ballot: operation.ballot, .ownWrite, &context)
         case .refuse:
             counters.conditionsRefused += 1

@@ -99,8 +99,7 @@ struct RegisterReplica {
                 return try collect(request, &context)
             case .prepare(let prepare):
                 if let refusal = refusalIfRecovering(prepare.key, &context) { return (refusal, nil) }
-                let state = try acceptorState(prepare.key, context)
-                return persist(Acceptor.prepare(state, ballot: prepare.ballot), prepare.key, from: state, &context)
+                return try promise(prepare, &context)
             case .accept(let accept):
                 if let refusal = refusalIfRecovering(accept.key, &context) { return (refusal, nil) }
                 let state = try acceptorState(accept.key, context)
@@ -127,9 +126,7 @@ struct RegisterReplica {
                 return (.replicaPage(ReplicaPage(items: items, hasMore: page.hasMore)), context.gate.needed(for: page))
             case .rangeRequest(let request):
                 if let refusal = refusalIfRecovering(nil, &context) { return (refusal, nil) }
-                let page = try context.store.registers(RegisterQuery(request))
-                let items = page.items.map { RangePage.Item(key: $0.key, state: promiseFloor.applied(to: $0.state)) }
-                return (.rangePage(RangePage(items: items, hasMore: page.hasMore)), context.gate.needed(for: page))
+                return try page(for: request, of: peer, &context)
             default:
                 return (.error(ErrorMessage(code: .invalid, detail: "a \(message.type) is not for a replica")), nil)
             }
@@ -142,6 +139,36 @@ struct RegisterReplica {
             context.note(.error, "\(context.identity.name) cannot answer for a key: \(error)")
             return (.error(ErrorMessage(code: .internalError, detail: "\(context.identity.name): \(error)")), nil)
         }
+    }
+
+    private mutating func promise(_ prepare: Prepare, _ context: inout NodeContext) throws(StoreError) -> (
+        Message, JournalSequence?
+    ) {
+        let stored = try storedState(prepare.key, context)
+        let state = stored.promising(context.promises.promised(for: prepare.key))
+        let decision = Acceptor.prepare(state, ballot: prepare.ballot)
+        if decision.state != nil, let needed = context.promiseFromMemory(prepare.ballot, for: prepare.key, over: stored)
+        {
+            return (decision.reply, needed)
+        }
+        return persist(decision, prepare.key, from: state, &context)
+    }
+
+    /// A page cannot list the unstored promises of absent keys. A new owner covers them by the time of the response instead, which
+    /// therefore has to be later than all of them.
+    private mutating func page(for request: RangeRequest, of peer: NodeID, _ context: inout NodeContext)
+        throws(StoreError) -> (Message, JournalSequence?)
+    {
+        if context.ring?.next != nil, context.stamp() < context.promises.floor.time {
+            return (recovering(&context), nil)
+        }
+        let page = try context.store.registers(RegisterQuery(request))
+        let isOlder = context.peers.lacks(.sixthRelease, at: peer)
+        let items = page.items.map { item in
+            let unstored = isOlder ? context.promises.promised(for: item.key) : .zero
+            return RangePage.Item(key: item.key, state: promiseFloor.applied(to: item.state).promising(unstored))
+        }
+        return (.rangePage(RangePage(items: items, hasMore: page.hasMore)), context.gate.needed(for: page))
     }
 
     /// A cell as a page shows it. An expired value is a tombstone if this replica has taken part in no change that found it alive,
@@ -199,6 +226,8 @@ struct RegisterReplica {
         context.raiseCeiling(for: state.promised.time)
         let sequence = context.store.apply(.register(key, state))
         context.gate.wrote(key, sequence)
+        context.promises.remove(key)
+        context.gatherIfTransactional(key, state, at: sequence)
         context.reportStored(key, state)
         context.space.recordStored(key, from: previous, to: state)
         if !subscriptions.isEmpty, !key.isLocal, case .accepted = decision.reply {

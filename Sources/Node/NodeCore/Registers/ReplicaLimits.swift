@@ -1,6 +1,8 @@
 extension CoreLimits {
     /// Bounds of this node's own copies of keys.
     package struct Replica: Sendable {
+        /// Promises that are kept in memory alone. Beyond this the floor covers the older half, or new ones are stored.
+        package var unstoredPromisesMax = 8_192
         /// Damaged registers that are repaired at a time.
         package var recoveriesInFlightMax = 16
         /// Damaged registers that may wait for it; those beyond are noticed again when they are asked for.

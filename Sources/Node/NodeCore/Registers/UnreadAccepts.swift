@@ -9,6 +9,8 @@ extension RegisterReplica {
     func acceptsUnread(_ accept: Accept, _ context: NodeContext) -> Bool {
         // A full disk takes a write or not depending on the stored value.
         guard context.store.readOnlyReason == nil, accept.ballot.time > context.ceiling.floor else { return false }
+        guard accept.ballot >= context.promises.promised(for: accept.key) || Mutation.unreadAcceptIgnoresPromise.isOn
+        else { return false }
         // The census has to learn what a deletion frees.
         if case .tombstone = accept.cell.content, accept.key.isSystem { return false }
         return context.store.exceedsStoredBallots(accept.ballot, of: accept.key) || Mutation.acceptsAllUnread.isOn

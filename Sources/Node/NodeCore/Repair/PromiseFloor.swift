@@ -22,7 +22,7 @@ package struct PromiseFloor {
 
     /// A register's state with the floor under its promise.
     func applied(to state: RegisterState) -> RegisterState {
-        RegisterState(promised: max(state.promised, ballot), accepted: state.accepted)
+        state.promising(ballot)
     }
 
     mutating func raise(to ballot: Ballot) { self.ballot = ballot }
@@ -35,9 +35,17 @@ package struct PromiseFloor {
     }
 }
 
+extension RegisterState {
+    /// The state with a promise of at least `ballot`.
+    @inline(__always)
+    func promising(_ ballot: Ballot) -> RegisterState {
+        RegisterState(promised: max(promised, ballot), accepted: accepted)
+    }
+}
+
 extension Ballot {
     /// A floor is nobody's ballot.
-    fileprivate static func floor(_ time: HybridTime) -> Ballot { Ballot(time: time, node: NodeID(.max)) }
+    static func floor(_ time: HybridTime) -> Ballot { Ballot(time: time, node: NodeID(.max)) }
 
     /// The ballot as far as a node has made it; zero for a floor. A floor stands as far ahead as ballot ceilings do, where no
     /// clock is yet: a clock that took it over would be ahead of all others, and end leases before their holders give them
@@ -49,6 +57,12 @@ extension RegisterReplica {
     /// The acceptor's state of a key, which every answer as a replica starts from.
     @inline(__always)
     func acceptorState(_ key: Key, _ context: NodeContext) throws(StoreError) -> RegisterState {
+        try storedState(key, context).promising(context.promises.promised(for: key))
+    }
+
+    /// The state of a key without the promises that were given from memory.
+    @inline(__always)
+    func storedState(_ key: Key, _ context: NodeContext) throws(StoreError) -> RegisterState {
         do throws(StoreError) { return promiseFloor.applied(to: try context.store.register(key)) } catch {
             if Mutation.stateLossVotes.isOn, case .corrupt = error { return .empty }
             throw error

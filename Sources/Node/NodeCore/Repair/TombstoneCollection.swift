@@ -16,7 +16,8 @@ extension RegisterReplica {
             var isConfirmed = false
             if mayCollect(item.key, context) {
                 do throws(StoreError) {
-                    let state = try acceptorState(item.key, context)
+                    // The floor of unstored promises outlives the register, so a crash delays no collection.
+                    let state = try storedState(item.key, context).promising(context.promises.listed(for: item.key))
                     isConfirmed = state.accepted?.ballot == item.ballot && context.isDroppable(state)
                 } catch {
                     context.counters.storeErrors += 1

@@ -22,6 +22,10 @@ struct RangeTransfer {
     var isWaiting = false
     /// When it was asked for.
     var askedMs: UInt64 = 0
+    /// The replicas that were asked for it.
+    var asked: [NodeID] = []
+    /// The replicas whose unstored promises this node's floor covers.
+    var covered: [NodeID] = []
     /// Keys of the page whose copies differ and that are being settled, with the highest promise that was copied.
     var unsettled: [Key: Ballot] = [:]
     /// Whether a page could not be had from a quorum, so that the next time every replica is asked.
@@ -195,10 +199,10 @@ extension RegisterReplica {
         self[purpose].hasFailed = false
         let request = RangeRequest(range: segment.range, after: self[purpose].after, limit: context.limits.copyPageKeys)
         let quorum = Mutation.copyFromOneReplica.isOn ? 1 : ring.quorum
+        let asked = askedForPage(purpose, of: segment.replicas, quorum: quorum, context)
+        self[purpose].asked = asked
         context.start(
-            .fanOut(
-                .rangeRequest(request),
-                ReplicaSet(askedForPage(purpose, of: segment.replicas, quorum: quorum, context), quorum: quorum)),
+            .fanOut(.rangeRequest(request), ReplicaSet(asked, quorum: quorum)),
             key: RingRegister.key(ring.epoch), for: .transferPage(purpose, self[purpose].page))
     }
 
@@ -228,6 +232,7 @@ extension RegisterReplica {
             return
         }
         self[purpose].mustAskAll = false
+        if purpose == .ringChange { coverUnstoredPromises(ofSendersOf: answers, &context) }
         let pages = answers.compactMap { answer in
             if case .rangePage(let page)? = answer { page } else { nil }
         }
@@ -269,6 +274,17 @@ extension RegisterReplica {
             context.start(.read(.quorum), key: key, for: .transferKey(purpose, page, key))
         }
         endPageIfSettled(purpose, &context)
+    }
+
+    /// A replica's first response in the joint epoch has moved the clock past all that it promised before. Later promises are
+    /// asked of the new owners too.
+    private mutating func coverUnstoredPromises(ofSendersOf answers: [Message?], _ context: inout NodeContext) {
+        let senders = zip(transfer.asked, answers).filter { $1 != nil && !transfer.covered.contains($0) }.map(\.0)
+        guard !senders.isEmpty, !TransactionMutation.copyWithoutFloor.isOn else { return }
+        transfer.covered += senders
+        let now = context.stamp()
+        context.raiseCeiling(for: now)
+        transfer.lastChange = context.promises.storeFloor(atLeast: now, in: context.store)
     }
 
     /// After a rollback this node may hold keys that the others have deleted and collected since, so a recovery visits its own

@@ -86,6 +86,8 @@ struct RollbackDetector {
     mutating func durable(upTo sequence: JournalSequence, _ context: inout NodeContext) {
         guard let pending = pendingMark, pending.sequence <= sequence else { return }
         (durableMark, pendingMark) = (pending.mark, nil)
+        // An image has all of a sync or none of it, so the mark also covers the entries that shared its sync.
+        if context.syncs.areCostly { markedEntry = max(markedEntry ?? sequence, sequence) }
         for node in context.peers.connected where checked.contains(node) && !context.peers.isOlder(node) {
             context.send(message(for: node), to: node)
         }
@@ -105,26 +107,31 @@ struct RollbackDetector {
 
     /// Whether every peer is checked and every mark saved, so that `tick` has nothing to do.
     func isIdle(_ context: NodeContext) -> Bool {
-        markedEntry == context.store.latest && !hasUnsavedPeers && !context.isAwaitingMarks
+        !hasProgress(context) && !hasUnsavedPeers && !context.isAwaitingMarks
             && context.peers.connected.allSatisfy { $0 == context.identity.id || checked.contains($0) }
     }
 
-    /// Saves the marks together with entries that wait for a sync anyway, so that a busy node needs no further sync.
+    /// Saves the marks together with entries that wait for a sync anyway, so that a busy node needs no further sync. Where syncs are
+    /// costly every one carries a mark, so that none follows a request's last sync and delays the next request.
     mutating func saveWithPendingEntries(_ context: inout NodeContext) {
-        guard context.nowMs >= savedMs + context.limits.markIntervalMs, context.store.latest > context.gate.durable
-        else { return }
-        save(&context)
+        let isDue =
+            context.syncs.areCostly ? hasProgress(context) : context.nowMs >= savedMs + context.limits.markIntervalMs
+        if isDue, context.needsSync { save(&context) }
+    }
+
+    private func hasProgress(_ context: NodeContext) -> Bool {
+        markedEntry.map { $0 < context.syncs.lastUrgent(upTo: context.store.latest) } ?? true
     }
 
     private mutating func save(_ context: inout NodeContext) {
-        let hasProgress = markedEntry != context.store.latest
+        let hasProgress = hasProgress(context)
         guard hasProgress || hasUnsavedPeers, pendingMark == nil, context.store.acceptsDeletions,
             let ring = context.ring
         else { return }
         ledger.limitPeers(to: ring)
         // Saving the marks of peers is no progress: two idle nodes would keep each other writing.
         let step = hasProgress ? ledger.advance(run: run) : nil
-        let sequence = context.store.apply(ledger.entry)
+        let sequence = hasProgress ? context.store.apply(ledger.entry) : context.applyDeferred(ledger.entry)
         if let step { pendingMark = (ProgressMark(era: context.era, run: run, step: step), sequence) }
         (markedEntry, hasUnsavedPeers, savedMs) = (sequence, false, context.nowMs)
     }

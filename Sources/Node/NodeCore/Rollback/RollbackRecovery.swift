@@ -10,6 +10,47 @@ package enum DirectoryOrigin: Sendable {
     case rollbackAccepted
 }
 
+/// Decides whether a node on an older image recovers or serves what it has, and tells the operator.
+struct RollbackPolicy {
+    private let origin: DirectoryOrigin
+    /// Whether the operator has reported a rollback on which the node has not acted yet.
+    private var isReportPending: Bool
+
+    init(origin: DirectoryOrigin) {
+        self.origin = origin
+        isReportPending = origin != .unstated
+    }
+
+    /// Returns true once if the operator has reported a rollback. Recovery needs the cluster's time, and nothing votes before the first
+    /// tick or contact that has it.
+    @inline(__always)
+    mutating func takeReport(before input: NodeInput, at time: NodeTime) -> Bool {
+        guard isReportPending, time.standing.isKnown else { return false }
+        switch input {
+        case .tick, .request, .requests, .answer, .answers: return exchange(&isReportPending, with: false)
+        default: return false
+        }
+    }
+
+    /// Logs and counts a rollback, and returns whether the node recovers from the other nodes.
+    func decideRecovery(reportedBy evidence: String, _ context: inout NodeContext) -> Bool {
+        context.counters.rollbacks += 1
+        let finding = "\(context.identity.name) runs on an older copy of its data directory (\(evidence))"
+        if origin == .rollbackAccepted || context.ring?.allMembers.count == 1 {
+            context.note(
+                .warning,
+                "\(finding) and serves that copy: acknowledged writes may be lost. Run 'stormo repair' once all nodes are up, and do not repeat the flag at the next start"
+            )
+            return false
+        }
+        context.note(
+            .error,
+            "\(finding): it recovers from the other nodes before it votes or leads. If a majority of the nodes was restored, start all of them once with --accept-rollback"
+        )
+        return true
+    }
+}
+
 /// Keys after a rollback. The registers stay on the disk until the other replicas have replaced them, page by page.
 extension RegisterReplica {
     /// The value of `NodeFact.stateLoss` after a rollback. An operator can waive only this kind of loss.

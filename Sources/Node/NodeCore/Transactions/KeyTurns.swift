@@ -31,6 +31,29 @@ struct KeyTurns {
         return started
     }
 
+    /// Adds up to `countMax` requests that wait for the keys of a running turn to that turn, if `admit` agrees. The turn then has all
+    /// their keys, each once. A request stays if another turn has one of its keys.
+    mutating func share(_ used: [Key], countMax: Int, admit: (UInt64) -> Bool) {
+        let wanted = used.filter { keys[$0]?.waiting.isEmpty == false }
+        guard !wanted.isEmpty else { return }
+        var own = Set(used)
+        var left = countMax
+        for key in wanted {
+            var passed: [Waiter] = []
+            while left > 0, passed.count < countMax, let waiter = keys[key]?.waiting.popFirst() {
+                let further = waiter.keys.filter { !own.contains($0) }
+                guard further.allSatisfy({ keys[$0] == nil }), admit(waiter.request) else {
+                    passed.append(waiter)
+                    continue
+                }
+                for other in further { keys[other] = (1, []) }
+                own.formUnion(further)
+                left -= 1
+            }
+            keys[key]?.waiting.prepend(contentsOf: passed)
+        }
+    }
+
     /// Removes a request that still waits.
     mutating func withdraw(_ request: UInt64, keys wanted: [Key]) {
         for key in wanted {

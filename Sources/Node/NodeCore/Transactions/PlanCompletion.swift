@@ -54,6 +54,8 @@ struct PlanCompletion {
 
     var isPublished: Bool { !stages.contains(.publishing) && !stages.contains(.republishing) && deferred.isEmpty }
 
+    var holdsKeys: Bool { stages.contains(.releasing) }
+
     /// Goes on publishing the deferred batches for a client that still waits. Nil if there are none.
     func remainder(untilMs: UInt64) -> PlanCompletion? {
         guard !deferred.isEmpty else { return nil }

@@ -8,6 +8,14 @@ struct SlotSweep {
         let attempt: Ballot
         let sinceMs: UInt64
         var dueMs: UInt64
+        var wasTried = false
+
+        /// The slot's first living replica does not wait for a dead coordinator.
+        func isDue(in slot: Key, _ context: NodeContext) -> Bool {
+            dueMs <= context.nowMs
+                || !wasTried && context.isDead(attempt.node)
+                    && context.replicaSet(of: slot).nodes.first(where: context.peers.isAvailable) == context.identity.id
+        }
     }
 
     private var plans: [Key: Plan] = [:]
@@ -38,10 +46,11 @@ struct SlotSweep {
         let (limits, nowMs) = (context.limits.transactions, context.nowMs)
         nextMs = nowMs + limits.overdueMs / 10
         search(&context)
-        let due = plans.filter { $0.value.dueMs <= nowMs && !recovering.contains($0.key) }
+        let due = plans.filter { $0.value.isDue(in: $0.key, context) && !recovering.contains($0.key) }
             .sorted { ($0.value.dueMs, $0.key) < ($1.value.dueMs, $1.key) }
         for (slot, _) in due.prefix(limits.recoveriesMax - recovering.count) {
             recovering.insert(slot)
+            plans[slot]?.wasTried = true
             context.start(.read(.serial), key: slot, for: .transaction(.overdueSlot(slot)))
         }
     }

@@ -1,21 +1,21 @@
 import Wire
 
-/// One try of a request: it holds or reads every key, plans, reads all keys again, and commits the plan.
+/// One try of a group of requests: it holds or reads every key, plans, reads all keys again, and commits the plan.
 ///
 /// If the second round confirms the first, all keys were as seen at one moment between the rounds. The transaction takes effect at that
 /// moment, so an overwrite after it is simply later.
 struct TransactionAttempt {
     /// How an attempt ends. Its keys are released in the first four cases.
     enum End {
-        /// The response needs no commit.
-        case answered(Message)
-        /// Nothing was done, and another attempt may succeed.
-        case failed(ErrorMessage)
+        /// The members' responses need no commit.
+        case answered([Message])
+        /// Nothing was done, and another attempt may succeed. `key` is the one whose step has failed.
+        case failed(ErrorMessage, key: Key? = nil)
         case refused(ErrorMessage)
         /// The partition has deferred batches, which must be published first.
         case barred(PartitionID)
         /// `version` is the slot's; nil if another node has finished the plan already.
-        case committed(TransactionSlot, version: Ballot?, Transacted)
+        case committed(TransactionSlot, version: Ballot?, [Message])
         /// Other nodes may find the plan and finish it, so nothing may be released or repeated.
         case unknown(ErrorMessage)
     }
@@ -27,28 +27,23 @@ struct TransactionAttempt {
     /// Bytes of the values found.
     private(set) var bytes = 0
 
+    let group: TransactionGroup
     private let id: TransactionStep.Attempt
-    private let request: Transact
-    private let keys: TransactionKeys
-    private let watermarks: [Offset]
     /// The keys that may carry the intent.
     private var held: [Key]
     private var found: [Key: FoundCell] = [:]
     private var confirmed = 0
-    private var response = Transacted()
+    private var responses: [Message] = []
     private var decision: TransactionSlot?
 
-    init(
-        _ id: TransactionStep.Attempt, of request: Transact, keys: TransactionKeys, holding held: [Key],
-        claim: (slot: SlotPool.Slot, intent: Intent)?, watermarks: [Offset]
-    ) {
-        self.id = id
-        self.request = request
-        self.keys = keys
-        self.held = held
+    init(of group: TransactionGroup, claim: (slot: SlotPool.Slot, intent: Intent)?) {
+        id = group.first.attemptID
+        held = group.keysToHold
+        self.group = group
         self.claim = claim
-        self.watermarks = watermarks
     }
+
+    private var keys: TransactionKeys { group.keys }
 
     /// A hold that carries a release runs on this node, so that the rounds of all such keys share their messages and syncs.
     mutating func start(carrying releases: [ReleaseKey], _ context: inout NodeContext) -> End? {
@@ -80,7 +75,10 @@ struct TransactionAttempt {
         case (.validation(_, let key), .read(let accepted), _):
             let second = FoundCell(accepted, stampMs: stampMs)
             guard let first = found[key], second.confirms(first, intent: intent(on: key), isLock: keys[key] == .lock)
-            else { return .failed(ErrorMessage(code: .contended, detail: "other writers keep changing \(key.label)")) }
+            else {
+                return .failed(
+                    ErrorMessage(code: .contended, detail: "other writers keep changing \(key.label)"), key: key)
+            }
             confirmed += 1
             return commitIfConfirmed(&context)
         case (.barrier(_, let partition), .read(let accepted), _):
@@ -94,14 +92,15 @@ struct TransactionAttempt {
                 return .failed(
                     ErrorMessage(code: .contended, detail: "another node aborted the transaction as overdue"))
             }
-            return .committed(decision, version: answer.version, response)
+            return .committed(decision, version: answer.version, responses)
         case (.commit, .failed(.outcomeUnknown, let detail), _):
             if TransactionMutation.unknownCommitReleases.isOn { release(&context) }
             return .unknown(ErrorMessage(code: .outcomeUnknown, detail: detail))
         case (.hold(_, let key, _), .failed(.contended, _), _): held.removeAll { $0 == key }
         default: break
         }
-        return .failed(result.error ?? ErrorMessage(code: .internalError, detail: "a node sent an unexpected response"))
+        let error = result.error ?? ErrorMessage(code: .internalError, detail: "a node sent an unexpected response")
+        return .failed(error, key: step.key)
     }
 
     /// Gives the keys back unchanged, with one try each. The next operation on a key removes an intent that stays.
@@ -110,11 +109,13 @@ struct TransactionAttempt {
         for key in held { context.callFirstReplica(of: key, .release(ReleaseKey(key, of: intent)), for: .nobody) }
     }
 
-    private func intent(on key: Key) -> Intent? { held.contains(key) ? claim?.intent : nil }
+    private func intent(on key: Key) -> Intent? { keys[key] == .written || held.contains(key) ? claim?.intent : nil }
 
     private mutating func collect(_ cell: FoundCell, of key: Key, _ context: inout NodeContext) -> End? {
-        if let idempotency = request.idempotency, idempotency.key == key, let stored = cell.value {
-            return .answered(StoredOutcome.replay(stored, digest: idempotency.digest, isPending: false))
+        if !group.isShared, let idempotency = group.first.body.idempotency, idempotency.key == key,
+            let stored = cell.value
+        {
+            return .answered([StoredOutcome.replay(stored, digest: idempotency.digest, isPending: false)])
         }
         found[key] = cell
         bytes += cell.cell.contentBytes
@@ -129,19 +130,21 @@ struct TransactionAttempt {
 
     /// A transaction raises its barriers before it releases its keys, so they are read only after all keys.
     private func readBarriers(_ context: inout NodeContext) {
-        for partition in request.batches.lazy.map(\.partition) {
+        for partition in group.partitions {
             let barrier = DeferredKeys.barrier(of: partition)
             context.start(.read(.quorum), key: barrier, for: .transaction(.barrier(id, partition)))
         }
     }
 
     private mutating func commitIfConfirmed(_ context: inout NodeContext) -> End? {
-        confirmed == keys.all.count + request.batches.count ? commit(&context) : nil
+        confirmed == keys.all.count + group.partitions.count ? commit(&context) : nil
     }
 
     /// Replays never get here, so a stored outcome is returned whatever the budget says.
     private func spaceRefusal(of cells: [Key: Cell], in slot: Key, _ context: inout NodeContext) -> End? {
         guard !context.space.isAmple else { return nil }
+        guard !group.isShared else { return .refused(ErrorMessage(code: .overloaded, detail: "disk space is short")) }
+        let request = group.first.body
         // Deletions and acknowledgements are the way out of a shortage. On full disks `TransactionAllowance` bounds them.
         let isCancellation = request.acks.isEmpty && request.writes.allSatisfy(\.key.isSystem)
         for key in held where SystemKeys(key) == .outcome {
@@ -150,25 +153,25 @@ struct TransactionAttempt {
                 return .refused(error)
             }
         }
-        return request.storesNoData ? nil : context.readOnlyRefusal(of: slot).map(End.failed)
+        return request.storesNoData ? nil : context.readOnlyRefusal(of: slot).map { .failed($0) }
     }
 
     private mutating func commit(_ context: inout NodeContext) -> End? {
         do throws(TransactionError) {
             let attempt = claim?.intent.attempt ?? .zero
-            let evaluation = try TransactionEvaluation(
-                request, found: found, attempt: attempt, watermarks: watermarks,
-                outcomeTtlMs: context.limits.transactions.outcomeTtlMs)
+            let evaluation = try GroupEvaluation(
+                group, found: found, attempt: attempt, outcomeTtlMs: context.limits.transactions.outcomeTtlMs)
             guard evaluation.hasEffects, let slot = claim?.slot else {
-                return .answered(.transacted(evaluation.response))
+                return .answered(evaluation.responses)
             }
             if let refusal = spaceRefusal(of: evaluation.cells, in: slot.key, &context) { return refusal }
             var plan = TransactionPlan()
             plan.releases = held.map { ReleaseKey(key: $0, attempt: attempt, planned: evaluation.cells[$0]) }
             plan.publishes = evaluation.publishes
-            (decision, response) = (TransactionSlot(attempt: attempt, plan: plan), evaluation.response)
+            decision = TransactionSlot(attempt: attempt, plan: plan)
+            responses = evaluation.responses
             if TransactionMutation.outcomeStoredAfterwards.isOn {
-                plan.releases.removeAll { $0.key == request.idempotency?.key }
+                plan.releases.removeAll { SystemKeys($0.key) == .outcome }
             }
             let value = TransactionSlot(attempt: attempt, plan: plan).encoded
             try TransactionError.limit(value.count, to: WireLimits.valueBytesMax, "bytes of effects")

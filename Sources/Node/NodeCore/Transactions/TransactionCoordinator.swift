@@ -3,59 +3,24 @@ import Wire
 /// Runs clients' transactions, attempt after attempt until their deadline, and finishes the plans that other nodes have left
 /// (docs/internals/transactions.md).
 struct TransactionCoordinator {
-    private final class Request {
-        enum Phase {
-            case awaitingMarker
-            /// It holds nothing yet, so a partition that is down blocks no key.
-            case awaitingWatermarks(left: Int)
-            case awaitingTurn
-            case awaitingSlot
-            case attempting
-            case pausing(untilMs: UInt64)
-            /// It has committed, and the response waits for its records.
-            case publishing(Transacted)
-            /// The response is a stored outcome, and these reads tell whether its records are still deferred.
-            case replaying(Transacted, readsLeft: Int)
-        }
+    private typealias Request = TransactionRequest
 
-        let id: UInt64
-        let body: Transact
-        let keys: TransactionKeys
-        let channel: ChannelID
-        let startedMs: UInt64
-        let sinceMs: UInt64
-        /// Nil once it is answered.
-        var replyTo: RequestID?
-        var phase = Phase.awaitingMarker
-        var failures = 0
-        var lastFailure: ErrorMessage?
-        var watermarks: [Offset] = []
-        var keysToHold: [Key] = []
-        var attempt: TransactionAttempt?
-        /// The releases of earlier transactions that the attempt's holds carry.
-        var carried: [KeyStreaks.KeptRelease] = []
-        var heldBytes = 0
-        var hasReadOutcome = false
-        /// An earlier outcome of its idempotency key, which replaces any failure.
-        var replay: Message?
-
-        init(id: UInt64, _ body: Transact, _ channel: ChannelID, _ request: RequestID, _ context: NodeContext)
-            throws(TransactionError)
-        {
-            keys = try TransactionKeys(body)
-            (self.id, self.body, self.channel, replyTo) = (id, body, channel, request)
-            (startedMs, sinceMs) = (context.nowMs, context.wallMs)
-        }
-
-        var attemptID: TransactionStep.Attempt { TransactionStep.Attempt(request: id, number: failures) }
+    private struct Completion {
+        var work: PlanCompletion
+        /// Nil for the plan of another node or run.
+        var own: SlotPool.Slot?
+        /// The requests whose responses wait for the records.
+        var waiting: [UInt64] = []
+        /// The keys whose turn lasts until they are released, or until this time.
+        var turn: (keys: [Key], untilMs: UInt64)?
     }
 
     /// What a request and each of its keys count for beside their values, in bytes. This also bounds their operations.
     private static let overheadBytes = 4 << 10
 
     private var requests: [UInt64: Request] = [:]
-    /// A request's completion has the request's id, and one of this node's slots.
-    private var completions: [UInt64: (work: PlanCompletion, own: SlotPool.Slot?)] = [:]
+    /// A group's completion has the id of its first request.
+    private var completions: [UInt64: Completion] = [:]
     private var lastID: UInt64 = 0
     private var memory: MemoryShare
     private var turns = KeyTurns()
@@ -129,8 +94,8 @@ struct TransactionCoordinator {
             guard result.response != nil else { break }
             context.callFirstReplica(of: key, .release(ReleaseKey(key, of: intent)), for: .nobody)
         case .hold(let id, _, _), .read(let id, _), .validation(let id, _), .barrier(let id, _), .commit(let id):
-            guard let request = self[id] else { break }
-            conclude(request.attempt?.handle(step, result, stampMs: stampMs, &context), of: request, &context)
+            guard let turn = self[id]?.turn else { break }
+            conclude(turn.attempt.handle(step, result, stampMs: stampMs, &context), of: turn, &context)
         case .completion(let id, let stage, let item):
             conclude(
                 completions[id]?.work.handle(item, of: stage, result, primaries, &context), ofCompletion: id, &context)
@@ -238,59 +203,80 @@ struct TransactionCoordinator {
         slots.enqueue(id)
     }
 
-    private mutating func endTurn(of request: Request) {
-        for next in turns.leave(request.keysToHold) { awaitSlot(next) }
+    private mutating func endTurn(on keys: [Key]) {
+        for next in turns.leave(keys) { awaitSlot(next) }
     }
 
     // MARK: Attempts
 
     private mutating func start(_ request: Request, claim: (SlotPool.Slot, Intent)?, _ context: inout NodeContext) {
-        request.phase = .attempting
-        request.attempt = TransactionAttempt(
-            request.attemptID, of: request.body, keys: request.keys, holding: request.keysToHold, claim: claim,
-            watermarks: request.watermarks)
-        request.carried = streaks.takeReleases(of: request.keysToHold, context)
-        endStreaks(of: request.keys.all.filter { request.keys[$0] != .written }, &context)
-        conclude(request.attempt?.start(carrying: request.carried.map(\.release), &context), of: request, &context)
+        var group = TransactionGroup(request)
+        // While space is short, each request is admitted by its own effects.
+        if !request.runsAlone, context.space.isAmple {
+            turns.share(request.keysToHold, countMax: context.limits.transactions.groupMembersMax - 1) { [requests] in
+                requests[$0].map { group.add($0) } ?? false
+            }
+        }
+        context.counters.transactions.shared += UInt64(group.members.count - 1)
+        let turn = TransactionTurn(
+            TransactionAttempt(of: group, claim: claim), carrying: streaks.takeReleases(of: group.keysToHold, context))
+        for member in group.members {
+            member.phase = .attempting
+            member.turn = turn
+        }
+        endStreaks(of: group.keys.all.filter { group.keys[$0] != .written }, &context)
+        conclude(turn.attempt.start(carrying: turn.carried.map(\.release), &context), of: turn, &context)
     }
 
-    private mutating func conclude(_ end: TransactionAttempt.End?, of request: Request, _ context: inout NodeContext) {
-        if request.attempt?.isCommitting == true { confirmReleases(carriedBy: request, &context) }
-        guard let end = end ?? memoryRefusal(of: request), let attempt = request.attempt.take() else { return }
-        if TransactionMutation.failedHoldCountsAsRelease.isOn { confirmReleases(carriedBy: request, &context) }
-        send(exchange(&request.carried, with: []), &context)
-        if !attempt.isCommitting { endStreaks(of: request.keysToHold, &context) }
-        endTurn(of: request)
-        var slot = attempt.claim?.slot
+    private mutating func conclude(
+        _ end: TransactionAttempt.End?, of turn: TransactionTurn, _ context: inout NodeContext
+    ) {
+        if turn.attempt.isCommitting { confirmReleases(carriedBy: turn, &context) }
+        guard let end = end ?? memoryRefusal(of: turn) else { return }
+        let attempt = turn.attempt
+        let group = attempt.group
+        for member in group.members { member.turn = nil }
+        if TransactionMutation.failedHoldCountsAsRelease.isOn { confirmReleases(carriedBy: turn, &context) }
+        send(exchange(&turn.carried, with: []), &context)
+        if !attempt.isCommitting { endStreaks(of: group.keysToHold, &context) }
+        if case .committed(let decision, let version?, let responses) = end, let slot = attempt.claim?.slot {
+            return complete(decision, in: slot, version: version, for: group, responses, &context)
+        }
+        endTurn(on: group.keysToHold)
         switch end {
-        case .committed(let decision, let version, let response):
-            guard let version, let own = slot.take() else {
-                finish(request, .transacted(response), &context)
-                break
-            }
-            request.phase = .publishing(response)
-            complete(decision, in: own.key, version: version, id: request.id, own: own, &context)
-        case .unknown(let error): finish(request, .error(error), &context)
-        case .answered(let response):
-            attempt.release(&context)
-            finish(request, response, &context)
-        case .refused(let error):
-            attempt.release(&context)
-            finish(request, .error(error), &context)
+        case .committed, .unknown: break
+        case .answered, .refused, .failed: attempt.release(&context)
         case .barred(let partition):
             attempt.release(&context)
             deferred.drain(partition, primaries, &context)
-            retry(request, behind: partition, &context)
-        case .failed(let error):
-            attempt.release(&context)
-            retry(request, after: error, &context)
         }
-        guard let slot else { return }
+        if case .failed(_, let key?) = end { group.isolateUsers(of: key) }
+        for index in group.members.indices { finishOrRetry(member: index, of: group, after: end, &context) }
+        guard let slot = attempt.claim?.slot else { return }
         // The next slot may have other replicas, whose disks have room.
-        if attempt.isCommitting || request.lastFailure?.code == .readOnly {
+        if attempt.isCommitting || group.first.lastFailure?.code == .readOnly {
             slots.putBackUnknown(slot.number)
         } else {
             slots.putBack(slot)
+        }
+    }
+
+    private mutating func finishOrRetry(
+        member index: Int, of group: TransactionGroup, after end: TransactionAttempt.End, _ context: inout NodeContext
+    ) {
+        let request = group.members[index]
+        switch end {
+        case .committed(_, _, let responses), .answered(let responses): finish(request, responses[index], &context)
+        case .unknown(let error): finish(request, .error(error), &context)
+        case .refused(let error) where !group.isShared: finish(request, .error(error), &context)
+        case .failed(let error, _): retry(request, after: error, &context)
+        case .barred(let partition) where request.body.batches.contains { $0.partition == partition }:
+            retry(request, behind: partition, &context)
+        case .refused, .barred:
+            request.runsAlone = true
+            retry(
+                request, after: ErrorMessage(code: .contended, detail: "other transactions use the same keys"), &context
+            )
         }
     }
 
@@ -315,12 +301,14 @@ struct TransactionCoordinator {
         context.counters.transactions.retries += 1
         let boundMs = min(context.limits.coordinator.retryPauseMaxMs, 2 << UInt64(min(request.failures, 10)))
         request.phase = .pausing(untilMs: context.nowMs + context.random.next() % max(boundMs, 1))
-        if request.failures == 1, error.code == .contended, request.replyTo != nil { begin(request, &context) }
+        if request.failures == 1, error.code == .contended, request.sixteenths(context) < 12 {
+            begin(request, &context)
+        }
     }
 
     /// Waiting ends before attempts do, and those before commits, so that work which begins has the time to end.
     private mutating func tick(_ request: Request, _ context: inout NodeContext) {
-        let sixteenths = (context.nowMs - request.startedMs) * 16 / context.limits.operationTimeoutMs
+        let sixteenths = request.sixteenths(context)
         // A retry must learn of a commit even while no attempt can run, as when a partition is down.
         if sixteenths >= 2, let key = request.body.idempotency?.key, !exchange(&request.hasReadOutcome, with: true) {
             context.start(.read(.quorum), key: key, for: .transaction(.outcome(request: request.id)))
@@ -338,14 +326,14 @@ struct TransactionCoordinator {
             finish(request, .error(timeout(.contended, "too many transactions wait for the same keys")), &context)
         case .awaitingSlot:
             slots.withdraw(request.id)
-            endTurn(of: request)
+            endTurn(on: request.keysToHold)
             let error =
                 slots.failure ?? timeout(.overloaded, "\(context.identity.name) has no free slot for a transaction")
             finish(request, .error(error), &context)
-        case .attempting where request.attempt?.isCommitting == false:
-            guard sixteenths >= 14 else { break }
-            conclude(
-                .refused(timeout(.contended, "the keys are held, or their replicas are slow")), of: request, &context)
+        case .attempting where request.turn?.attempt.isCommitting == false:
+            guard sixteenths >= 14, let turn = request.turn else { break }
+            let error = timeout(.contended, "the keys are held, or their replicas are slow")
+            conclude(turn.attempt.group.isShared ? .failed(error) : .refused(error), of: turn, &context)
         case _ where sixteenths < 15: break
         case .attempting:
             let detail = "the transaction may or may not take effect: no quorum confirmed its commit in time"
@@ -361,8 +349,8 @@ struct TransactionCoordinator {
     // MARK: Streaks
 
     /// A commit proves that all holds have succeeded. The earlier plans free their slots only now, in the commit's sync.
-    private mutating func confirmReleases(carriedBy request: Request, _ context: inout NodeContext) {
-        for kept in exchange(&request.carried, with: []) {
+    private mutating func confirmReleases(carriedBy turn: TransactionTurn, _ context: inout NodeContext) {
+        for kept in exchange(&turn.carried, with: []) {
             context.counters.transactions.releasesCarried += 1
             let end = completions[kept.completion]?.work.handle(
                 kept.item, of: .releasing, .answers([.done]), primaries, &context)
@@ -386,34 +374,66 @@ struct TransactionCoordinator {
             decision.plan != nil
         else { return sweep.endRecovery(of: slot, context) }
         lastID += 1
-        complete(decision, in: slot, version: accepted.cell.version, id: lastID, own: nil, &context)
+        let work = PlanCompletion(
+            id: lastID, slot: slot, version: accepted.cell.version, decision, keeping: [], context)
+        start(Completion(work: work), id: lastID, &context)
     }
 
     private mutating func complete(
-        _ decision: TransactionSlot, in slot: Key, version: Ballot, id: UInt64, own: SlotPool.Slot?,
-        _ context: inout NodeContext
+        _ decision: TransactionSlot, in slot: SlotPool.Slot, version: Ballot, for group: TransactionGroup,
+        _ responses: [Message], _ context: inout NodeContext
     ) {
-        var kept: [Int] = []
+        let id = group.first.id
         let limits = context.limits.transactions
-        if own != nil, limits.slots - slots.unusedCount <= limits.streakSlotsMax, let plan = decision.plan {
+        var kept: [Int] = []
+        if limits.slots - slots.unusedCount <= limits.streakSlotsMax, let plan = decision.plan {
             kept = streaks.extend(by: plan, completion: id, context)
         }
-        completions[id] = (PlanCompletion(id: id, slot: slot, version: version, decision, keeping: kept, context), own)
+        var completion = Completion(
+            work: PlanCompletion(id: id, slot: slot.key, version: version, decision, keeping: kept, context), own: slot)
+        for (request, response) in zip(group.members, responses) {
+            guard case .transacted(let outcome) = response, !request.body.batches.isEmpty, outcome.failures.isEmpty,
+                !outcome.isReplayed
+            else {
+                finish(request, response, &context)
+                continue
+            }
+            request.phase = .publishing(outcome)
+            completion.waiting.append(request.id)
+        }
+        // Without records the next hold follows the release at once, or carries it.
+        let untilMs = completion.waiting.isEmpty ? 0 : context.nowMs + limits.turnAfterCommitMs
+        completion.turn = (group.keysToHold, untilMs)
+        start(completion, id: id, &context)
+    }
+
+    private mutating func start(_ completion: Completion, id: UInt64, _ context: inout NodeContext) {
+        completions[id] = completion
         conclude(completions[id]?.work.start(primaries, &context), ofCompletion: id, &context)
     }
 
     private mutating func conclude(_ end: PlanCompletion.End?, ofCompletion id: UInt64, _ context: inout NodeContext) {
-        if let request = requests[id], case .publishing(let response) = request.phase,
-            completions[id]?.work.isPublished == true
+        guard let index = completions.index(forKey: id) else { return }
+        if let turn = completions.values[index].turn,
+            end != nil || context.nowMs >= turn.untilMs || !completions.values[index].work.holdsKeys
         {
-            finish(request, .transacted(response), &context)
+            completions.values[index].turn = nil
+            endTurn(on: turn.keys)
         }
-        guard let end, let (work, own) = completions.removeValue(forKey: id) else { return }
+        if !completions.values[index].waiting.isEmpty, completions.values[index].work.isPublished {
+            for member in exchange(&completions.values[index].waiting, with: []) {
+                guard let request = requests[member], case .publishing(let response) = request.phase else { continue }
+                finish(request, .transacted(response), &context)
+            }
+        }
+        guard let end else { return }
+        let completion = completions.remove(at: index).value
+        let work = completion.work
         if !stalledUntilMs.isEmpty { for partition in work.partitions { stalledUntilMs[partition] = nil } }
         for partition in work.unpublished {
             stalledUntilMs[partition] = context.nowMs + context.limits.operationTimeoutMs * 3 / 2
         }
-        switch (own, end) {
+        switch (completion.own, end) {
         case (var slot?, .finished(let version?)):
             slot.version = version
             slots.putBack(slot)
@@ -422,11 +442,10 @@ struct TransactionCoordinator {
             if case .finished(.some) = end { context.counters.transactions.recovered += 1 }
             sweep.endRecovery(of: work.slot, context)
         }
-        guard let request = requests[id],
-            let rest = work.remainder(untilMs: request.startedMs + context.limits.operationTimeoutMs)
+        guard let startedMs = completion.waiting.compactMap({ requests[$0]?.startedMs }).max(),
+            let rest = work.remainder(untilMs: startedMs + context.limits.operationTimeoutMs)
         else { return }
-        completions[id] = (rest, nil)
-        conclude(completions[id]?.work.start(primaries, &context), ofCompletion: id, &context)
+        start(Completion(work: rest, waiting: completion.waiting), id: id, &context)
     }
 
     /// Records count as pending unless the reads prove that none is deferred.
@@ -451,18 +470,17 @@ struct TransactionCoordinator {
 
     private mutating func account(_ request: Request) {
         let body = request.body
-        var bytes = (1 + request.keys.all.count) * Self.overheadBytes + (request.attempt?.bytes ?? 0)
+        var bytes = (1 + request.keys.all.count) * Self.overheadBytes + (request.turn?.attempt.bytes ?? 0)
         for check in body.checks { bytes += check.value.count }
         for write in body.writes { bytes += write.value.count }
         for entry in body.batches { bytes += entry.batch.encodedCount }
         memory.add(bytes - exchange(&request.heldBytes, with: bytes), for: request.channel)
     }
 
-    /// Ends an attempt whose large values exceed its client's share.
-    private mutating func memoryRefusal(of request: Request) -> TransactionAttempt.End? {
-        guard request.attempt?.bytes ?? 0 > Self.overheadBytes, request.attempt?.isCommitting == false else {
-            return nil
-        }
+    /// Ends an attempt whose large values exceed the share of its first member's client.
+    private mutating func memoryRefusal(of turn: TransactionTurn) -> TransactionAttempt.End? {
+        guard turn.attempt.bytes > Self.overheadBytes, !turn.attempt.isCommitting else { return nil }
+        let request = turn.attempt.group.first
         let before = request.heldBytes
         account(request)
         guard request.heldBytes > before, !memory.admits(request.channel) else { return nil }

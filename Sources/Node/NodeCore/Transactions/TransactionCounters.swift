@@ -12,6 +12,8 @@ extension CoreCounters {
         package internal(set) var recovered: UInt64 = 0
         /// Releases that shared a round with the next hold of their key.
         package internal(set) var releasesCarried: UInt64 = 0
+        /// Requests that joined the attempt of another.
+        package internal(set) var shared: UInt64 = 0
         var outcomesRefused: UInt64 = 0
 
         var items: [NodeStatistics.Item] {
@@ -21,6 +23,7 @@ extension CoreCounters {
                 Statistic.transactionsReplayed.item(replayed),
                 Statistic.transactionsFailed.item(failed),
                 Statistic.transactionRetries.item(retries),
+                Statistic.transactionsShared.item(shared),
                 Statistic.transactionsAborted.item(aborted),
                 Statistic.transactionsRecovered.item(recovered),
                 Statistic.outcomesRefused.item(outcomesRefused), Statistic.releasesCarried.item(releasesCarried),

@@ -37,8 +37,6 @@ struct TransactionEvaluation {
         plan(idempotency.key, .value(outcome.encoded), expiryMs: self[idempotency.key].stampMs + outcomeTtlMs)
     }
 
-    var hasEffects: Bool { !cells.isEmpty || !publishes.isEmpty }
-
     private subscript(key: Key) -> FoundCell { found[key] ?? FoundCell() }
 
     private mutating func refuse(_ reason: Transacted.Reason, at index: Int) {

@@ -51,6 +51,15 @@ struct TransactionKeys {
 
     subscript(key: Key) -> Use? { uses[key] }
 
+    /// Adds the keys of another request. A key counts as written if either request writes it.
+    mutating func formUnion(_ other: TransactionKeys) {
+        for key in other.all {
+            guard let use = other[key] else { continue }
+            add(key, use)
+            if use == .written { uses[key] = use }
+        }
+    }
+
     private static func isOpen(_ key: Key) -> Bool {
         isReadable(key) || TimerKey.isTransactional(key)
     }

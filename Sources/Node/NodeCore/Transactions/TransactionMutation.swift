@@ -15,6 +15,8 @@ package enum TransactionMutation: String, CaseIterable, Sendable {
     case publishBeforeCommit, publishTrustsProducerTable, searchStartsAtLogEnd, foundBatchAnsweredEarly
     // Release.
     case releaseBeforePublish, releaseIgnoresBase, releaseWithoutCommit, slotFreedBeforeRelease
+    // Groups.
+    case memberMissesEarlierWrites, membersShareVersion, memberIgnoresOutcome, groupBasesOnMember, groupReordersRecords
     // Streaks.
     case holdDropsCarriedRelease, failedHoldCountsAsRelease, waitersNeverRecall
     // Operations that meet an intent.
@@ -22,11 +24,13 @@ package enum TransactionMutation: String, CaseIterable, Sendable {
     case scanSkipsHeldTombstone, comparisonIgnoresIntent, hintIgnoresIntent, youngerNeverYields, retryHoldsNoReads
     // Recovery, repair and upgrades.
     case abortSkipsSlot, noSweep, repairDropsIntent, collectorDropsIntent, transferDropsIntent
-    case enabledBeforeAllUpgraded
+    case enabledBeforeAllUpgraded, copyWithoutFloor
     // Sick partitions and full disks.
     case commitIgnoresHealth, batchesNeverDeferred, deferredBatchNotStored, barrierIgnored, barrierLiftedUnchecked
     case replayIgnoresDeferred, readBeyondEndUnconfirmed, isolatedPrimaryReportsEnd
     case fullDiskUnreported, fullDiskRefusesCancellations, outcomesUnbudgeted
+    // Unequal disks.
+    case slowerDiskUnnoticed, trailsWithoutComparing, trailingFollowerStaysOut, trailingLeavesMinority
 
     #if MUTANTS
         /// The rule that is broken in this task and those that it starts; nil for none.

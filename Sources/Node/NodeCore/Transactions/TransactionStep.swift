@@ -29,6 +29,14 @@ enum TransactionStep {
     indirect case configuration(PrimaryCalls.Call)
     indirect case primary(PrimaryCalls.Call)
 
+    /// The key that an attempt holds or reads in this step.
+    var key: Key? {
+        switch self {
+        case .hold(_, let key, _), .read(_, let key), .validation(_, let key): key
+        default: nil
+        }
+    }
+
     var request: UInt64? {
         switch self {
         case .watermark(let id, _), .hold(let id, _, _), .read(let id, _), .validation(let id, _), .barrier(let id, _),
@@ -49,6 +57,8 @@ extension NodeContext {
 
     /// Holds and releases of a key meet at one node, so that they take turns instead of colliding. Safety does not depend on it.
     mutating func callFirstReplica(of key: Key, _ message: Message, for requester: Requester) {
+        // Only a retry competes for an outcome. Here its rounds share their frames with those of the transaction's other keys.
+        if SystemKeys(key) == .outcome { return call(identity.id, message, about: key, for: requester) }
         call(
             replicaSet(of: key).nodes.first(where: peers.isAvailable) ?? identity.id, message, about: key,
             for: requester)

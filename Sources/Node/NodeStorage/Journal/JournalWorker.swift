@@ -212,6 +212,7 @@ final class JournalWorker: Sendable {
                 counters.journalRecords.add(UInt64(buffer.records))
                 counters.journalBytes.add(UInt64(buffer.count))
                 counters.journalSyncNs.add(tookNs)
+                counters.lastJournalSyncNs.store(tookNs, ordering: .relaxed)
                 counters.journalSyncNsMax.raise(to: tookNs)
                 if failed { health.report(.journal, nil) }
                 return true

@@ -1,3 +1,4 @@
+import Diagnosis
 import StormoClient
 import Wire
 
@@ -40,10 +41,12 @@ enum PartitionMoves {
     }
 
     /// How many replicas on living nodes do not have all records yet.
-    static func behind(_ topics: [TopicInfo], in cluster: ClusterState) -> Int {
+    static func behind(_ topics: [TopicInfo], in cluster: ClusterState, trailing: TrailingNodes = TrailingNodes([]))
+        -> Int
+    {
         let living = Set(cluster.members.filter { $0.state == .alive }.map(\.identity.id))
         return topics.flatMap(\.partitions).reduce(0) { count, partition in
-            count + partition.replicas.count { living.contains($0) && !partition.inSync.contains($0) }
+            count + partition.replicas.count { living.contains($0) && !trailing.isCurrent($0, in: partition) }
         }
     }
 

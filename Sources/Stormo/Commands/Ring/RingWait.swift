@@ -1,4 +1,5 @@
 import CommandKit
+import Diagnosis
 import Settings
 import StormoClient
 import Wire
@@ -45,7 +46,8 @@ struct RingWait: Sendable {
             // Nodes that are going away may leave a question unanswered: the next one is answered by others.
             if let topics = try? await client.topics(), let ring = client.cluster?.ring {
                 let left = PartitionMoves.left(topics, in: ring.layout).count
-                let behind = client.cluster.map { PartitionMoves.behind(topics, in: $0) } ?? 0
+                let trailing = TrailingNodes(left == 0 ? await client.statisticsOfNodes() : [])
+                let behind = client.cluster.map { PartitionMoves.behind(topics, in: $0, trailing: trailing) } ?? 0
                 if left == 0, behind == 0 { return }
                 display.show(left > 0 ? PartitionMoves.text(left) : "\(behind) copies of partitions catch up")
             }

@@ -98,7 +98,7 @@ struct StatusReport: Encodable, Sendable, Hashable {
         others = cluster.members.filter {
             $0.state == .alive && $0.identity.role != .tool && ring?.member($0.identity.id) == nil
         }.map(\.identity.name).sorted()
-        let partitions = PartitionHealth(cluster)
+        let partitions = PartitionHealth(answers)
         topics = try? answers.topics.get().map { topic in
             let unknown = topic.partitions.count(where: answers.isUnknown)
             return Topic(

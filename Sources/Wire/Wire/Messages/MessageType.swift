@@ -108,6 +108,7 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
     case done = 105
     case diskProbe = 106
     case diskProbed = 107
+    case diskReport = 111
 
     // Time.
     case clockRequest = 108
@@ -160,9 +161,9 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
         case .clusterRequest, .statsRequest, .peersRequest, .featuresRequest, .compactRequest, .pin, .keepPin,
             .unpin, .fetchPin, .offsetRequest, .offsetAnswer, .elected, .subscribed, .signalRequest,
             .reconfigured, .logQuery, .logState, .batchQuery, .spaceReport, .ringRequest, .rangesTransferred,
-            .done, .diskProbe, .diskProbed, .clockRequest, .clockReading, .confirmClocks, .repairRequest,
-            .repairStatus, .timeRequest, .ping, .pong, .reachRequest, .aboutRequest, .eventsRequest,
-            .historyRequest, .countRequest, .traceRequest:
+            .done, .diskProbe, .diskProbed, .diskReport, .clockRequest, .clockReading, .confirmClocks,
+            .repairRequest, .repairStatus, .timeRequest, .ping, .pong, .reachRequest, .aboutRequest,
+            .eventsRequest, .historyRequest, .countRequest, .traceRequest:
             64
         case .hello, .challenge, .proof, .welcome, .error, .scanPin, .watchRequest, .hold, .electPrimary,
             .subscribe, .deleteIncarnation, .changeRing, .forgetMember, .rangeRequest, .treeRequest, .marks,
@@ -191,7 +192,7 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
         case .hold, .release, .publishTagged, .prepare, .accept, .replicaRead, .replicaScan, .subscribe,
             .changedKeys, .append, .appended, .reconfigured, .logQuery, .logState, .batchQuery, .batchCopies,
             .spaceReport, .bootstrapRequest, .bootstrapVote, .ringRequest, .ringState, .rangesTransferred,
-            .diskProbe, .diskProbed, .rangeRequest, .treeRequest, .collect, .marks:
+            .diskProbe, .diskProbed, .diskReport, .rangeRequest, .treeRequest, .collect, .marks:
             true
         default: false
         // end of generated

@@ -15,7 +15,7 @@ extension Statistic {
         "in_sync_changes_total", "Changes of in-sync sets of partitions that the node leads.")
     package static let partitionsLed = Statistic("partitions_led", "Partitions of which the node is primary.")
     package static let partitionsUnderReplicated = Statistic(
-        "partitions_under_replicated", "Of these, partitions of which a replica is not in sync.")
+        "partitions_under_replicated", "Of these, partitions of which a replica is neither in sync nor trails closely.")
     package static let logsDamaged = Statistic(
         "logs_damaged", "Replicas of partitions that are damaged and will be replaced.")
     package static let logsDamagedTotal = Statistic("logs_damaged_total", "Replicas of partitions found damaged.")

@@ -33,6 +33,8 @@ extension Statistic {
     package static let outcomesRefused = Statistic(
         "outcomes_refused_total", "Requests with a new idempotency key that this budget has refused.")
     /// Counted by the coordinator.
+    package static let transactionsShared = Statistic(
+        "transactions_shared_total", "Times that a transaction joined the attempt of another one on the same key.")
     package static let releasesCarried = Statistic(
         "transaction_releases_carried_total", "Keys that passed from one transaction to the next in a single round.")
     /// Counted by the primary.
@@ -49,6 +51,7 @@ extension Statistic {
             transactionsInFlight, transactionsCommitted, transactionsRefused, transactionsReplayed, transactionsFailed,
             transactionRetries, transactionsAborted, transactionsRecovered, transactionsOverdue, transactionOverdueMs,
             deferredBatches, deferredAge, outcomeBudgetUsed, outcomesRefused, releasesCarried, unconfirmedReads,
+            transactionsShared,
         ]
         + SystemKeys.Account.allCases.map(bytes(of:))
 }

@@ -229,6 +229,7 @@ extension ProtocolTable {
         {"number":105,"name":"done","body":"small"},
         {"number":106,"name":"diskProbe","from":"node","between":"nodes","body":"small","fields":[{"name":"round","type":"u64"},{"name":"withdrawn","type":"bool"}]},
         {"number":107,"name":"diskProbed","from":"node","between":"nodes","body":"small","fields":[{"name":"round","type":"u64"},{"name":"sync_ms","type":"u32"}]},
+        {"number":111,"name":"diskReport","from":"node","between":"nodes","body":"small","fields":[{"name":"sync_us","type":"u32"},{"name":"trailing","type":"bool"}]},
         {"number":108,"name":"clockRequest","from":"client, node","answers":["clockReading"],"body":"small"},
         {"number":109,"name":"clockReading","body":"small","fields":[{"name":"host_ms","type":"clock"},{"name":"time_ms","type":"clock"},{"name":"decided_ms","type":"clock"},{"name":"decided_lead_ms","type":"u64"},{"name":"floor_ms","type":"clock"},{"name":"is_floor_agreed","type":"bool"}]},
         {"number":110,"name":"confirmClocks","from":"client","answers":["clockReading"],"body":"small"},

@@ -121,6 +121,8 @@ package final class MemoryStore: NodeStore {
     private var pins: [UInt64: MemoryStore] = [:]
     /// See `NodeStore`.
     package var spareBytes = Int.max
+    /// See `NodeStore`.
+    package var lastSyncUs: UInt64 = 0
 
     /// An empty disk.
     package init() {}
@@ -322,6 +324,12 @@ package final class MemoryStore: NodeStore {
 
     /// A fact as a restart would find it.
     func durableFact(_ fact: NodeFact) -> [UInt8]? { disk.facts[fact] }
+
+    /// The promise for a key that a restart would find, stored or covered by the floor of unstored promises.
+    func durablePromise(_ key: Key) -> Ballot {
+        let promises = UnstoredPromises(fact: durableFact(.unstoredPromises), ceiling: durableFact(.ballotCeiling))
+        return max(durableRegister(key).promised, promises.promised(for: key))
+    }
 
     /// A log as a restart would find it.
     func durableLog(_ partition: PartitionID) -> (facts: LogFacts, batches: [RecordBatch])? {

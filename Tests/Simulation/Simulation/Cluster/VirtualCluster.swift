@@ -38,6 +38,8 @@ package final class VirtualCluster {
     package private(set) var nowMs = startMs
     /// Everything that clients have heard, in order, unless an observer hears it.
     package private(set) var answers: [Answer] = []
+    /// The versions that nodes have announced to each client.
+    private(set) var announced: [Int: [Ballot]] = [:]
     /// Every message since it was last cleared, when tracing.
     package private(set) var trace: [String] = []
     /// What the nodes have reported to their operators.
@@ -129,7 +131,7 @@ package final class VirtualCluster {
         guard virtual.isUp else { return }
         note("n\(index + 1) crashes")
         counts.crashes += 1
-        virtual.node = nil
+        virtual.replaceCore(by: nil)
         virtual.store = virtual.store.afterCrash(keeping: keeping)
         virtual.sync = nil
         virtual.pausedUntilMs = 0
@@ -296,6 +298,7 @@ package final class VirtualCluster {
             while let batch = virtual.batches.next() { input(index, batch) }
             if let sync = virtual.sync, sync.untilMs <= nowMs {
                 virtual.sync = nil
+                virtual.store.lastSyncUs = 1_000 * (sync.untilMs - min(sync.sinceMs, sync.untilMs))
                 let durable = virtual.store.sync(through: sync.through)
                 observer?.happened(.synced(index))
                 input(index, .durable(durable))
@@ -356,9 +359,10 @@ package final class VirtualCluster {
         virtual.tickedMs = nowMs
         var limits = limits
         if index == uncompactedNode { limits.partitions.compactionBytesMin = .max }
-        virtual.node = Node(
+        let core = Node(
             identity: virtual.identity, clusterName: "test", limits: limits, store: virtual.store, time: time(index),
             randomSeed: entropy.next(), origin: origin)
+        virtual.replaceCore(by: core)
         observer?.happened(.started(index))
         perform(index, after: .start)
         announceFeatures(to: index)
@@ -431,13 +435,7 @@ package final class VirtualCluster {
         for output in outputs { perform(index, output) }
         outputs.removeAll(keepingCapacity: true)
         spareOutputs = outputs
-        guard virtual.isUp, virtual.store.hasUnsynced else { return }
-        if let sync = virtual.sync {
-            // What comes in the same moment still gets into the group.
-            if sync.sinceMs == nowMs { virtual.sync?.through = virtual.store.applied }
-        } else {
-            virtual.sync = (virtual.store.applied, nowMs, nowMs + pick(virtual.syncMs ?? syncMs))
-        }
+        virtual.planSync(nowMs: nowMs) { pick(virtual.syncMs ?? syncMs) }
     }
 
     private func perform(_ index: Int, _ output: NodeOutput) {
@@ -481,6 +479,7 @@ package final class VirtualCluster {
             let delayMs = virtual.store.coldReads?.nextLoadMs() ?? 0
             if tracesDetails { note("n\(index + 1) loads \(reads.count) reads in \(delayMs) ms") }
             queue.push(.loaded(at: index, run: virtual.run, id), atMs: nowMs + delayMs)
+        case .announce(_, let request, let version): announced[Int(request.rawValue), default: []].append(version)
         case .ring: break
         case .note(_, let text):
             notes.append(text)

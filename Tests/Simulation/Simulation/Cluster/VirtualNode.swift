@@ -38,7 +38,14 @@ final class VirtualNode {
         self.name = name ?? "n\(id.rawValue)"
     }
 
-    var isUp: Bool { node != nil }
+    /// Whether `node` is set. Comparing that with nil would copy the whole core.
+    private(set) var isUp = false
+
+    /// Starts the node with a core, or stops it.
+    func replaceCore(by core: Node?) {
+        isUp = core != nil
+        node = core
+    }
 
     /// The identity of its present run.
     var identity: PeerIdentity {
@@ -53,6 +60,23 @@ final class VirtualNode {
         store.coldReads?.beginInput(loaded: loaded)
         node?.handle(input, at: time)
         return store.coldReads?.endInput()
+    }
+
+    /// Begins the sync that the core demands. Entries join a sync up to the moment at which it begins.
+    func planSync(nowMs: UInt64, takingMs: () -> UInt64) {
+        guard store.hasUnsynced, let demand = node?.syncDemand() else { return }
+        if let running = sync {
+            if running.sinceMs >= nowMs { sync?.through = store.applied }
+        } else if demand != .later {
+            let sinceMs = if case .afterPause(let us) = demand { nowMs + us / 1_000 } else { nowMs }
+            sync = (store.applied, sinceMs, sinceMs + takingMs())
+        }
+    }
+
+    /// The highest ballot that the replica treats as promised for a key, or will after its start.
+    func promise(for key: Key) -> Ballot {
+        guard let unstored = node?.unstoredPromises.promised(for: key) else { return store.durablePromise(key) }
+        return max(unstored, store.registers[key]?.promised ?? .zero, store.durableRegister(key).promised)
     }
 
     static let tickMs: UInt64 = 10

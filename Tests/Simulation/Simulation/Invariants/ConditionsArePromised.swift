@@ -28,7 +28,7 @@ struct ConditionsArePromised: Invariant {
                 let store = cluster.virtualNodes[id.index].store
                 // What was lost had been promised, and its node does not vote on anything else.
                 // Nor does one that knows a later ring, and may have dropped what is not its own any more.
-                return store.hasLosses || store.durableRegister(accept.key).promised >= accept.ballot
+                return store.hasLosses || cluster.virtualNodes[id.index].promise(for: accept.key) >= accept.ballot
                     || store.fact(.ring).flatMap { Ring(encoded: $0) }?.epoch ?? .none > ring.epoch
             }
             if promised < set.quorum {

@@ -11,6 +11,10 @@ struct CopiesAreOfMajorities: Invariant {
     /// Epochs in which somebody has lost what he had.
     private var isLossy = false
     private var checked: Set<Copier> = []
+    /// The promises that each node has sent, stored or not.
+    private var given: [Int: [Key: Ballot]] = [:]
+    /// The same when a joint epoch came in force there.
+    private var givenBefore: [Epoch: [NodeID: [Key: Ballot]]] = [:]
 
     private struct Copier: Hashable {
         let node: Int
@@ -20,15 +24,33 @@ struct CopiesAreOfMajorities: Invariant {
     mutating func check(_ event: ClusterEvent, in cluster: VirtualCluster) -> String? {
         switch event {
         case .lost: isLossy = true
+        case .replied(let node, let request, .promise(let state)):
+            if case .prepare(let prepare) = request.message { given[node, default: [:]][prepare.key] = state.promised }
+        case .applied(let node, .forget(let key)): given[node]?[key] = nil
         case .applied(let node, .fact(.ring, let bytes)):
             guard let ring = Ring(encoded: bytes), ring.next != nil else { return nil }
             known[ring.epoch, default: [:]][node.nodeID] = cluster.virtualNodes[node].store.durableRegisters
+            givenBefore[ring.epoch, default: [:]][node.nodeID] = given[node] ?? [:]
         case .sent(let node, _, .rangesTransferred(let done)):
             guard !isLossy, let ring = cluster.virtualNodes[node].node?.ring, ring.epoch == done.epoch,
                 checked.insert(Copier(node: node, epoch: done.epoch)).inserted
             else { return nil }
             return check(node, ring, cluster.virtualNodes[node].store)
+                ?? checkGiven(node, ring, cluster.virtualNodes[node])
         default: break
+        }
+        return nil
+    }
+
+    private func checkGiven(_ node: Int, _ ring: Ring, _ owner: VirtualNode) -> String? {
+        guard let next = ring.next else { return nil }
+        for segment in ring.segments where segment.mustCopy(node.nodeID, ring.layout, next) {
+            let old = segment.replicas.compactMap { givenBefore[ring.epoch]?[$0] }
+            for key in Set(old.flatMap(\.keys)).sorted() where !key.isLocal && segment.range.contains(key.token) {
+                let promised = old.map { $0[key] ?? .zero }.sorted()[ring.quorum - 1]
+                guard owner.promise(for: key) < promised else { continue }
+                return "n\(node + 1) takes \(key) over without the promise of \(Trace.ballot(promised))"
+            }
         }
         return nil
     }

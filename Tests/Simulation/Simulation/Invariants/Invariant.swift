@@ -27,7 +27,7 @@ enum Invariants {
             LostReplicasAreSilent(), EpochsMatch(), OldFramesAreRefused(), ConditionsArePromised(),
             OnlyOldCellsAreDropped(), DamagedKeysAreRecovered(),
             CopiesAreOfMajorities(), GivenUpIsGone(), OldImagesAreSilent(), ReadsNeverBlock(), PreparesAreCurrent(),
-            ListedExpiriesAreUnpromised(),
+            ListedExpiriesAreUnpromised(), GivenPromisesHold(),
         ]
     }
 }

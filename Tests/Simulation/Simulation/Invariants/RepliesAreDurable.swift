@@ -38,7 +38,7 @@ struct RepliesAreDurable: Invariant {
     ) -> String? {
         guard !forgotten.contains(NodeKey(node: node, key: key)) else { return nil }
         let durable = cluster.virtualNodes[node].store.durableRegister(key)
-        if durable.promised < promised {
+        if cluster.virtualNodes[node].store.durablePromise(key) < promised {
             return
                 "n\(node + 1) answers with a \(what) of \(Trace.ballot(promised)) for \(key); on its disk is \(Trace.ballot(durable.promised))"
         }

@@ -1,19 +1,20 @@
 import NodeCore
 import Wire
 
-/// Clients put and publish with write ids through gateways that die, pause and lose responses, while nodes crash.
+/// Clients put and publish with write ids through gateways that die, pause and lose responses, while nodes crash or freeze.
 final class RetryRun {
     private let scene: TransactionCluster
     private let crashesNodes: Bool
+    private let freezesNodes: Bool
     private var dice: Dice
     private var timers: [(atMs: UInt64, action: () -> Void)] = []
     private var requests: [Int: (Message?) -> Void] = [:]
-    private var lastRequest = 1_000
+    private(set) var lastRequest = 1_000
     private var responsesSeen = 0
 
     init(seed: UInt64, isTracing: Bool) {
         dice = Dice(seed: seed, 0)
-        crashesNodes = seed % 2 == 1
+        (crashesNodes, freezesNodes) = (seed % 4 == 1, seed % 4 == 3)
         var limits = CoreLimits()
         limits.virtualNodes = 4
         scene = TransactionCluster(seed: seed, limits: limits)
@@ -28,10 +29,16 @@ final class RetryRun {
         for _ in 0..<300 { after(ms: pick(0...16_000), puts.read) }
         for _ in 0..<16 { after(ms: pick(0...10_000), publishes.publish) }
         if crashesNodes { for round: UInt64 in 0..<3 { after(ms: round * 4_000 + pick(0...2_000), crashNode) } }
+        let (changes, locks) = (FrozenChanges(run: self), PassedLocks(run: self))
+        if freezesNodes {
+            for round: UInt64 in 0..<12 { after(ms: round * 2_000) { changes.begin(round: round) } }
+            for _ in 0..<80 { after(ms: pick(0...16_000), locks.step) }
+        }
         let endMs = cluster.nowMs + 60_000
         while !timers.isEmpty, cluster.nowMs < endMs { advance() }
         (timers, requests) = ([], [:])
-        let failures = puts.failures + publishes.failures(given: scene.log()?.records ?? [])
+        let failures =
+            puts.failures + publishes.failures(given: scene.log()?.records ?? []) + changes.failures + locks.failures
         return RunResult(failures: failures, digest: XXH64.hash(Array("\(cluster.answers)".utf8)), trace: cluster.trace)
     }
 
@@ -70,6 +77,20 @@ final class RetryRun {
         cluster.request(lastRequest, to: node, message, stampMs: stampMs ?? cluster.wallMs, flags: flags)
         after(ms: cluster.limits.operationTimeoutMs + 500) { [self, lastRequest] in
             requests.removeValue(forKey: lastRequest)?(nil)
+        }
+    }
+
+    /// Stops a node within the next milliseconds, with its connections open. Its last accepts may stay in its buffers until it wakes.
+    func freeze(_ node: Int) {
+        let lengthMs = dice.chance(0.3) ? pick(80...180) : pick(300...1_600)
+        let (wakeMs, keepsAccepts) = (cluster.nowMs + lengthMs, dice.chance(0.4))
+        cluster.stall = { [unowned cluster = self.cluster] from, _, _, message in
+            keepsAccepts && from == node && message.type == .accept ? wakeMs - min(wakeMs, cluster.nowMs) : 0
+        }
+        cluster.run(forMs: dice.chance(0.2) ? 0 : pick(0...14))
+        cluster.pause(node, forMs: lengthMs)
+        for (ms, state) in [(lengthMs / 4, MemberState.suspect), (lengthMs / 2, .dead), (lengthMs, .alive)] {
+            after(ms: ms) { [cluster] in cluster.announce(node, state) }
         }
     }
 

@@ -53,7 +53,7 @@ extension Simulator {
             if virtual.isUp { cluster.announce(fault.node, .alive) }
         case .flaps: cluster.connect(fault.node, fault.other)
         case .fullDisks: virtual.store.readOnlyReason = nil
-        case .slowDisks: virtual.syncMs = nil
+        case .slowDisks: virtual.syncMs = scenario.ownSyncMs(of: fault.node)
         case .rolledBackDisks: restoreImage(of: index)
         case .clockJumps, .wildClocks: virtual.skewMs = scenario.skewMs[fault.node]
         case .falseDeaths: if virtual.isUp { cluster.announce(fault.node, .alive) }
@@ -75,9 +75,14 @@ extension Simulator {
     func crash(_ node: Int, downMs: UInt64) {
         let virtual = cluster.virtualNodes[node]
         guard isStormy, virtual.isUp else { return }
-        let unsynced = virtual.store.unsyncedCount
-        if unsynced > 0 { statistics.add(.faults, "crashes with unsynced entries") }
-        cluster.crash(node, keeping: scenario.kinds.contains(.tornCommits) ? dice.pick(0...unsynced) : 0)
+        if scenario.stopsOnPurpose, dice.chance(0.5) {
+            cluster.input(node, .leaving)
+            cluster.crash(node, keeping: virtual.store.unsyncedCount)
+        } else {
+            let unsynced = virtual.store.unsyncedCount
+            if unsynced > 0 { statistics.add(.faults, "crashes with unsynced entries") }
+            cluster.crash(node, keeping: scenario.kinds.contains(.tornCommits) ? dice.pick(0...unsynced) : 0)
+        }
         plan(.restart(node: node), inMs: downMs)
         plan(.announceDead(node: node, run: virtual.run), inMs: dice.pick(scenario.deathNoticedMs))
     }

@@ -79,6 +79,7 @@ package final class Simulator: ClusterObserver {
         // The other seeds stand for a rolling upgrade, during which no batch is deferred.
         if features.contains(.transactions), scenario.seed % 3 != 0 { features.insert(.fourthRelease) }
         if scenario.limits.partitions.turnsMax == 1, scenario.seed % 3 != 0 { features.insert(.fourthRelease) }
+        if features.contains(.fourthRelease) || scenario.slowerDisk != nil { features.insert(.sixthRelease) }
         if !features.isEmpty { cluster.features = features.union(.rollback) }
         cluster.tracesDetails = true
         cluster.batchesFrames = scenario.batchesFrames
@@ -131,6 +132,7 @@ package final class Simulator: ClusterObserver {
         cluster.syncMs = scenario.syncMs
         for (index, virtual) in cluster.virtualNodes.enumerated() {
             virtual.skewMs = scenario.skewMs[index]
+            virtual.syncMs = scenario.ownSyncMs(of: index)
         }
         isStormy = true
         for index in cluster.virtualNodes.indices { applyDiskPlan(to: index) }

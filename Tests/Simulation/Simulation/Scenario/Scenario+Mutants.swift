@@ -5,6 +5,8 @@ extension Scenario {
     /// for the few mutants that only one scenario in thousands catches.
     package func suits(_ mutant: Mutant) -> Bool {
         switch mutant {
+        case .node(.stopForgetsPromises): stopsOnPurpose
+        case .node(.evictedPromiseForgotten): limits.replica.unstoredPromisesMax == 2
         case .node(.fastPathWithoutPromise): aim == .promisedPaths
         case .node(.versionBoundIgnored), .node(.boundRefusedWithoutCommit): hasBoundedWrites
         case .node(.slowDiskUnnoticed), .node(.withdrawsWithoutComparing), .node(.withdrawnPrimaryStays):
@@ -20,7 +22,7 @@ extension Scenario {
                 && (weather.lateCopyMs.upperBound > limits.operationAgeMaxMs || kinds.contains(where: \.changesRing))
         case .node(.settlesBelowSeen): !clocksAreTame && limits.repair.repairIntervalMs <= 3_000
         case .node(.parkedRequestIgnoresAge): hasStalledReads && limits.operationAgeMaxMs <= 3_000
-        case .node(.expiryListedDespitePromise):
+        case .node(.expiryListedDespitePromise), .node(.expiringPromiseUnstored):
             [OperationKind.putExpiring, .list].allSatisfy { kind in clients.joined().contains { $0.kind == kind } }
         case .node(.scanSkipsSharedZone): zones == 2 && clients.joined().contains { $0.kind == .list }
         case .node(.fullDiskRefusesCoordination), .node(.fullDiskKeepsExpired), .node(.sweepFreesLiveValues):
@@ -40,6 +42,9 @@ extension Scenario {
             .foundBatchAnsweredEarly,
             .slotReusedWhileCommitted, .commitUnconditional, .unknownCommitReleases, .unknownCommitRetried:
             TransactionDrill(seed: seed) != nil
+        case .slowerDiskUnnoticed, .trailingFollowerStaysOut, .trailingLeavesMinority: drills(.unequalDisks)
+        case .copyWithoutFloor: drills(.movedPromises)
+        case .trailsWithoutComparing: drills(.equalDisks)
         case .commitIgnoresHealth: drills(.sickPartitions)
         case .batchesNeverDeferred, .deferredBatchNotStored, .barrierIgnored, .replayIgnoresDeferred:
             drills(.deferredBatches)

@@ -72,6 +72,7 @@ package struct Scenario: Sendable {
         limits.repair.sweepValueBytesMin = 1
         drawIdleness()
         drawZones()
+        drawDiskLimits()
         drawFaults()
         if workload.hasLogs { drawLogMoves() }
         drawRollbacks()

@@ -201,11 +201,12 @@ extension Simulator {
             }
     }
 
-    /// Comparisons and watches rely on a value having one version, and on versions growing.
+    /// Comparisons and watches rely on values and versions identifying each other, and on versions growing.
     private func checkVersions() {
         for a in transactions.sightings {
-            for b in transactions.sightings where a.key == b.key && a.version > b.version {
-                guard a.value == b.value || a.during.upperBound < b.during.lowerBound else { continue }
+            for b in transactions.sightings where a.key == b.key && a.version >= b.version {
+                let hasGoneBack = a.version > b.version && a.during.upperBound < b.during.lowerBound
+                guard (a.value == b.value) != (a.version == b.version) || hasGoneBack else { continue }
                 return fail(
                     "seen versions",
                     "\(transactions.keys[a.key]) had \(a.value) at \(Trace.ballot(a.version)), and \(b.value) at \(Trace.ballot(b.version))"

@@ -10,6 +10,7 @@ struct TransactionDrill {
         case sickPartitions, deferredBatches, lateDeferrals, replacedPrimaries, twoFullDisks, cancellations,
             outcomeBudgets
         case lostReleases, interruptedStreaks
+        case unequalDisks, equalDisks, movedPromises
     }
 
     let kind: Kind
@@ -49,6 +50,9 @@ struct TransactionDrill {
         case .outcomeBudgets: exhaustOutcomeBudget()
         case .lostReleases: loseCarriedRelease()
         case .interruptedStreaks: interruptStreak()
+        case .unequalDisks: publishBesideSlowerDisk()
+        case .equalDisks: slowAllDisks()
+        case .movedPromises: moveUnstoredPromise()
         }
     }
 
@@ -119,6 +123,26 @@ struct TransactionDrill {
         for replica in replicas { scene.cluster.announce(replica, .alive, to: outsider) }
         scene.cluster.run(forMs: 1_500)
         return scene.number(of: keys[0]) == 1 ? nil : "an earlier write has replaced a committed one"
+    }
+
+    /// No page of the copy lists an absent key, and on every other seed its replicas also crash after their promise.
+    private func moveUnstoredPromise() -> String? {
+        var limits = CoreLimits()
+        limits.virtualNodes = 2
+        let scene = TransactionCluster.current(nodes: 4, seed: seed, limits: limits)
+        _ = scene.ask(.readRequest(ReadRequest(key: keys[0], consistency: .serial)))
+        let promised = scene.cluster.virtualNodes[0].promise(for: keys[0])
+        for node in 0..<3 where seed / 50 % 2 == 1 {
+            scene.cluster.crash(node)
+            scene.cluster.restart(node)
+        }
+        scene.cluster.run(forMs: 100)
+        _ = scene.ask(.changeRing(ChangeRing(change: .add("n4"), dryRun: false)))
+        guard scene.cluster.run(forMs: 10_000, until: { scene.cluster.nodes[3]?.ring?.epoch == Epoch(3) }) else {
+            return "the ring's change does not end"
+        }
+        return scene.replicas(of: keys[0]).contains(3) && scene.cluster.stores[3].durablePromise(keys[0]) < promised
+            ? "the new owner of an absent key lacks its promise" : nil
     }
 
     private func meetOlderNode() -> String? {

@@ -35,6 +35,14 @@ struct TransactionScript: Sendable {
         weights = weights.map { ($0.0, $0.0 == .transaction ? 3 * $0.weight : $0.weight) }
     }
 
+    /// Groups need several transactions that wait at one coordinator.
+    mutating func favourGroups() {
+        firstNodeWeight = 20
+        clients = max(clients, 5)
+        thinkMaxMs = 3
+        weights = weights.map { ($0.0, $0.0 == .transaction ? 3 * $0.weight : $0.weight) }
+    }
+
     func uses(_ kind: Kind) -> Bool { weights.contains { $0.0 == kind && $0.weight > 0 } }
 }
 
@@ -90,6 +98,7 @@ extension Scenario {
             (limits.transactions.streakLengthMin, limits.transactions.streakGapMs) = (1, dice.pick(5...150))
             limits.transactions.slots += 2
         }
+        if seed % 6 == 2 { transactions?.favourGroups() }
     }
 
     private mutating func keepAllRecords() {

@@ -181,6 +181,8 @@ public enum Message: Hashable, Sendable {
     indirect case diskProbe(DiskProbe)
     /// One-way: answers a `diskProbe` once the sender's journal is synced.
     indirect case diskProbed(DiskProbed)
+    /// One-way, once a second while the sender writes or trails: nodes compare their disks by it.
+    indirect case diskReport(DiskReport)
     /// Asks for a node's clocks.
     case clockRequest
     /// A node's clocks.
@@ -336,6 +338,7 @@ public enum Message: Hashable, Sendable {
         case .done: .done
         case .diskProbe: .diskProbe
         case .diskProbed: .diskProbed
+        case .diskReport: .diskReport
         case .clockRequest: .clockRequest
         case .clockReading: .clockReading
         case .confirmClocks: .confirmClocks
@@ -459,6 +462,7 @@ public enum Message: Hashable, Sendable {
         case .done: break
         case .diskProbe(let body): body.encode(into: &writer)
         case .diskProbed(let body): body.encode(into: &writer)
+        case .diskReport(let body): body.encode(into: &writer)
         case .clockRequest: break
         case .clockReading(let body): body.encode(into: &writer)
         case .confirmClocks: break
@@ -582,6 +586,7 @@ public enum Message: Hashable, Sendable {
         case .done: self = .done
         case .diskProbe: self = .diskProbe(try DiskProbe(from: &reader))
         case .diskProbed: self = .diskProbed(try DiskProbed(from: &reader))
+        case .diskReport: self = .diskReport(try DiskReport(from: &reader))
         case .clockRequest: self = .clockRequest
         case .clockReading: self = .clockReading(try ClockReading(from: &reader))
         case .confirmClocks: self = .confirmClocks

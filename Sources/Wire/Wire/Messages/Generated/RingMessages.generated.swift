@@ -286,3 +286,28 @@ public struct DiskProbed: Hashable, Sendable {
         syncMs = try reader.integer("sync ms")
     }
 }
+
+/// One-way, once a second while the sender writes or trails: nodes compare their disks by it. Needs the feature
+/// `sixthRelease`.
+public struct DiskReport: Hashable, Sendable {
+    /// The median of the sender's latest syncs, in microseconds.
+    public var syncUs: UInt32
+    /// Whether the sender trails: primaries then keep it out of the in-sync sets that can spare it, for as long as
+    /// it repeats this.
+    public var isTrailing: Bool
+
+    public init(syncUs: UInt32, isTrailing: Bool) {
+        self.syncUs = syncUs
+        self.isTrailing = isTrailing
+    }
+
+    func encode(into writer: inout ByteWriter) {
+        writer.integer(syncUs)
+        writer.bool(isTrailing)
+    }
+
+    init(from reader: inout ByteReader) throws(WireError) {
+        syncUs = try reader.integer("sync us")
+        isTrailing = try reader.bool("trailing")
+    }
+}
