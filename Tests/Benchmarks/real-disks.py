@@ -38,6 +38,7 @@ from figures_kit import (
     machine,
     markdown,
     number,
+    output,
     positive,
     progress,
 )
@@ -175,15 +176,17 @@ async def freeze_table(options: argparse.Namespace) -> str:
     rows = [ROWS[name] for name in options.rows or ROWS if options.rows or not ROWS[name].is_rate]
     lines = {row: [row.title] for row in rows}
     async with running("stormo", options, rows, [options.freeze_sync_ms] * 3) as system:
-        for index, node in enumerate(system.pids[: options.nodes]):
+        for index, pid in enumerate(system.pids[: options.nodes]):
+            # A stopped strace would hold up only the node's syncs, so the signals go to its child.
+            node = int(output("pgrep", "-P", pid)) if options.freeze_sync_ms else pid
             await asyncio.sleep(RECOVERY_SECONDS if index else 0)
             samples = [Sample(system, dataclasses.replace(row, is_rate=False)) for row in rows]
             calls = asyncio.gather(*(sample.repeat(FREEZE_TASKS, BEFORE_SECONDS + FROZEN_SECONDS, rests=True) for sample in samples))
             await asyncio.sleep(BEFORE_SECONDS)
             progress(f"freezing node {index + 1}")
-            os.killpg(node, signal.SIGSTOP)
+            os.kill(node, signal.SIGSTOP)
             await calls
-            os.killpg(node, signal.SIGCONT)
+            os.kill(node, signal.SIGCONT)
             for row, sample in zip(rows, samples, strict=True):
                 sample.value = max(sample.times_ms)
                 lines[row].append(str(sample))
