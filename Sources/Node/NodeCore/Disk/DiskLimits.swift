@@ -31,6 +31,8 @@ extension CoreLimits {
         package var gatherDivisor: UInt64 = 8
         /// See `gatherDivisor`.
         package var gatherUsMax: UInt64 = 4_000
+        /// After a sync with so many such entries, the next one waits three times as long.
+        package var crowdEntries = 8
 
         /// The defaults.
         package init() {}

@@ -21,6 +21,8 @@ struct SyncSchedule {
     /// The last entries of the journal, as far as they are all deferred.
     private var deferred: (after: JournalSequence, through: JournalSequence, untilMs: UInt64)?
     private var gathersThrough = JournalSequence.start
+    /// The gathered entries since the last sync ended, and in the interval before.
+    private var gathered = (present: 0, previous: 0)
 
     init(limits: CoreLimits.Disk) { self.limits = limits }
 
@@ -33,6 +35,7 @@ struct SyncSchedule {
     mutating func recordSync(tookUs: UInt64, through sequence: JournalSequence) {
         recentUs[count % recentUs.count] = tookUs
         count += 1
+        gathered = (0, gathered.present)
         quickestUs = recentUs.min() ?? 0
         if let through = deferred?.through, through <= sequence { deferred = nil }
     }
@@ -56,7 +59,10 @@ struct SyncSchedule {
     }
 
     /// Lets the sync of an entry wait a moment for its siblings.
-    mutating func gather(around sequence: JournalSequence) { gathersThrough = sequence }
+    mutating func gather(around sequence: JournalSequence) {
+        gathersThrough = sequence
+        gathered.present += 1
+    }
 
     /// The last entry that is not deferred.
     @inline(__always)
@@ -66,7 +72,9 @@ struct SyncSchedule {
 
     fileprivate func demand(durable: JournalSequence) -> SyncDemand {
         guard gathersThrough > durable else { return .now }
-        return .afterPause(us: min(quickestUs / limits.gatherDivisor, limits.gatherUsMax))
+        // Among many transactions, the pause also lets the next steps of those that the last sync has completed arrive.
+        let factor: UInt64 = gathered.previous >= limits.crowdEntries ? 3 : 1
+        return .afterPause(us: factor * min(quickestUs / limits.gatherDivisor, limits.gatherUsMax))
     }
 }
 
