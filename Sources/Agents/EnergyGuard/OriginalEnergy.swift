@@ -83,14 +83,22 @@ extension OriginalEnergy {
 
     /// Copies limits from the original's names to Stormo's. A document in the original's form keeps the other limits of `current`.
     static func translated(limits json: JSONValue, current: Thresholds) throws(EnergyInputError) -> JSONValue {
+        var conflicts: [FieldError] = []
         var document = try mapSets(of: json) { set in
             for (index, name) in limitNames.enumerated() {
                 var read: JSONValue?
                 if case .array(let values)? = set[asRead] { read = values.dropFirst(index).first }
-                guard let value = set[name.original], value != .null, value != read else { continue }
-                if set[name.own] == nil || set[name.own] == read { set[name.own] = value }
+                guard let value = set[name.original], value != read, value != .null || read != nil else { continue }
+                if set[name.own] == nil || set[name.own] == read {
+                    set[name.own] = value == .null ? nil : value
+                } else if set[name.own] != value {
+                    conflicts.append(
+                        FieldError(
+                            field: name.original, detail: "is another name of \(name.own), which has another value"))
+                }
             }
         }
+        guard conflicts.isEmpty else { throw .invalid(conflicts) }
         let names = Set((json["default"]?.members ?? [:]).keys)
         if !names.isEmpty, names.isSubset(of: limitNames.map(\.original)),
             let kept = try? JSONValue(input: ThresholdsDocument(current).encoded())
@@ -106,7 +114,10 @@ extension OriginalEnergy {
             return try JSONValue(members: others.merging(given) { $1 })
         }
         document["default"] = try completed(document["default"], by: kept["default"]?.members ?? [:])
-        let given = document["per_floor"] ?? .null
+        guard let given = document["per_floor"] else {
+            document["per_floor"] = kept["per_floor"]
+            return
+        }
         guard var floors = given == .null ? [:] : given.members else { return }
         for (floor, set) in kept["per_floor"]?.members ?? [:] {
             let others = (set.members ?? [:]).filter { !limitNames.map(\.own).contains($0.key) }

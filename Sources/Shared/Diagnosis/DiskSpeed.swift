@@ -22,8 +22,10 @@ struct DiskSpeed {
         guard let symptom = symptom ?? (isWithdrawn ? "is much slower than those of the other nodes" : nil) else {
             return nil
         }
+        let waiting =
+            statistics[.trailing] == 1 ? "writes wait for it when another node fails" : "every write waits for it"
         let effect =
-            isWithdrawn ? "\(node) has withdrawn, and the other nodes serve in its place" : "every write waits for it"
+            isWithdrawn ? "\(node) has withdrawn, and the other nodes serve in its place" : waiting
         return Problem(
             .slowDisk, "the disk of \(node) \(symptom): \(effect)",
             fix: "on \(node): iostat -x 5 and dmesg; move other work to another disk, or the data to an SSD")

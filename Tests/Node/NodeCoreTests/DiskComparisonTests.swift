@@ -67,6 +67,11 @@ import Wire
         #expect(partition?.epoch == 1)
     }
 
+    @Test func `the pause before a sync does not make a disk count as slow`() {
+        slow([0, 1, 2], toMs: 49)
+        #expect(nodes(with: "recent_slow_sync_intervals") == [])
+    }
+
     @Test func `single long syncs change nothing`() {
         for _ in 0..<8 {
             scene.cluster.setSync(of: 1, toMs: 90)

@@ -64,12 +64,14 @@ def check_limits(gateway):
     assert [saved["default"][name] for name in own] == [11, 60, 200, 250, 0.5] and saved["per_floor"]["2"]["kw"] == 14
     assert [saved["per_floor"]["1"].get(name) for name in ("kw", "kw_max", "volt_min")] == [None, 11, 190]
     assert put(saved) == saved
+    assert put({"default": LIMITS}) == saved
+    assert "kw" not in put(saved | {"per_floor": {"2": saved["per_floor"]["2"] | {"kw_max": None}}})["per_floor"]["2"]
     for name in ("kw", "kw_max", "kw"):
         changed = put(saved | {"default": saved["default"] | {name: 12}})
         assert changed["default"]["kw"] == changed["per_floor"]["1"]["kw_max"] == 12
     del saved["per_floor"]["2"]["kw"]
     assert "kw" not in put(saved)["per_floor"]["2"]
-    for bad in (LIMITS | {"kw_max": -1}, LIMITS | {"kw_max": "x"}, LIMITS | {"kw_maks": 1}, {"kw": 5}, {}):
+    for bad in (LIMITS | {"kw_max": -1}, LIMITS | {"kw_max": "x"}, LIMITS | {"kw_maks": 1}, {"kw": 5}, {}, saved["default"] | {"kw": 15, "kw_max": 16}):
         assert gateway.attempt("PUT", "/admin/thresholds", {"default": bad})[0] == 422, bad
 
 

@@ -511,6 +511,17 @@ import Wire
 
     // MARK: Topics
 
+    @Test(arguments: [0, 1] as [UInt64]) func `a trailing node counts while its primaries say that it keeps up`(
+        lagging: UInt64
+    ) {
+        var scene = Scene()
+        scene.topics = [topic("t", [partition(0, inSync: [1, 2])])]
+        scene.statistics = [1: ["partitions_under_replicated": lagging], 3: ["trailing": 1]]
+        #expect(scene.report.problems.map(\.kind) == (lagging == 0 ? [] : [.underReplicated]))
+        #expect(scene.report.notes.contains { $0.hasPrefix("the disk of n3") })
+        #expect(DrainCheck(scene.answers.cluster.ringMembers[0], scene.answers).obstacles.count == lagging)
+    }
+
     @Test func `records are unknown while a partition has no primary, never 0`() {
         var scene = Scene()
         scene.topics = [topic("t", [partition(0), partition(1, inSync: [2, 1, 3], records: nil)])]

@@ -47,7 +47,8 @@ struct DiskMonitor {
     /// Starts timing a sync if an entry waits for one. Called after every input.
     mutating func timePendingEntries(_ context: inout NodeContext) {
         guard syncs.waitMs == nil, context.needsSync else { return }
-        syncs.begin(nowMs: context.nowMs)
+        let pauseUs: UInt64 = if case .afterPause(let us) = context.syncDemand { us } else { 0 }
+        syncs.begin(atMs: context.nowMs + pauseUs / 1_000)
     }
 
     /// Records that the disk has made progress.

@@ -27,13 +27,13 @@ struct SyncTimes {
     private var countedToMs: UInt64 = 0
     private var seconds: Deque<Second> = []
 
-    /// Starts timing a sync.
-    mutating func begin(nowMs: UInt64) { (waitMs, countedToMs) = (0, nowMs) }
+    /// Starts timing a sync that begins now, or after a pause.
+    mutating func begin(atMs: UInt64) { (waitMs, countedToMs) = (0, atMs) }
 
     /// Adds the time since the last call to the current sync.
     mutating func advance(to nowMs: UInt64) {
         waitMs? += min(nowMs - min(nowMs, countedToMs), Self.stepMsMax)
-        countedToMs = nowMs
+        countedToMs = max(countedToMs, nowMs)
     }
 
     /// Records the end of the current sync.
