@@ -57,7 +57,10 @@ def check_thresholds():
     enter("#thresholds-form [name=kw]", "12,5")
     find(OVERLOADED, first=OVERLOADED)
     on("#thresholds-form", "requestSubmit()")
-    expect("the floors' own limits", lambda: call("/admin/thresholds")["per_floor"], {str(EDITED): {"kw": 12.5}})
+    default = call("/admin/thresholds")["default"]
+    aliases = {"kw_max": 12.5, "corrente_max": default["amp"], "tensione_max": default["volt_max"], "delta_kwh_max": default["dkwh"]}
+    edited = {"kw": 12.5, **aliases, "as_read": list(aliases.values())}
+    expect("the floors' own limits", lambda: call("/admin/thresholds")["per_floor"], {str(EDITED): edited})
     find("", first=1)
 
 
