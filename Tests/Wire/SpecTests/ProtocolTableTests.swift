@@ -162,7 +162,8 @@ private struct ValueVector {
 
     @Test func numbersOfTheCodecAreThoseOfTheTable() {
         let messages = ProtocolTable.current.messages
-        #expect(messages.map { "\($0.number) \($0.name)" } == MessageType.allCases.map { "\($0.rawValue) \($0)" })
+        let types = MessageType.allCases.sorted { $0.rawValue < $1.rawValue }
+        #expect(messages.map { "\($0.number) \($0.name)" } == types.map { "\($0.rawValue) \($0)" })
         for message in messages {
             #expect(MessageType(rawValue: message.number)?.bodyBytesMax == message.bodyBytesMax, "\(message.name)")
         }
