@@ -18,10 +18,7 @@ extension RegisterCoordinator {
             operation.phase = .pausing(untilMs: .max, .restart)
             // It could pass its bound while it waits, and would then have to wait a second time.
             if operation.versionBound != nil { refusePastBound(operation, &context) }
-        case .refuse(let cause):
-            // It has had its turn on the key, which `finish` must pass on.
-            operation.phase = .pausing(untilMs: .max, .restart)
-            refuse(operation, cause, &context)
+        case .refuse(let cause): refuse(operation, cause, &context)
         }
         return false
     }

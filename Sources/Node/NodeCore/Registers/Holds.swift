@@ -21,7 +21,7 @@ extension RegisterCoordinator {
     ) {
         let isHeld = newest?.intent?.attempt == release.attempt
         guard let newest, isHeld || !TransactionMutation.releaseWithoutCommit.isOn else {
-            return finishRelease(operation, &context)
+            return finish(operation, .answers([.done]), &context)
         }
         var cell = release.applied(to: newest)
         if TransactionMutation.releaseIgnoresBase.isOn, isHeld { cell = release.planned ?? cell }
@@ -36,14 +36,8 @@ extension RegisterCoordinator {
                 .first(where: { $0.intent?.attempt == release.attempt && $0.proposal == nil })
         else { return false }
         giveUpWaiting(hold, &context)
-        finishRelease(operation, &context)
-        return true
-    }
-
-    private mutating func finishRelease(_ operation: Operation, _ context: inout NodeContext) {
-        // It has had its turn on the key, which `finish` must pass on.
-        operation.phase = .pausing(untilMs: .max, .restart)
         finish(operation, .answers([.done]), &context)
+        return true
     }
 }
 
