@@ -155,7 +155,7 @@ import Wire
         let earlier = Ballot(time: HybridTime(milliseconds: lone.nowMs + LoneNode.wallOffsetMs), node: NodeID(2))
         let later = Ballot(time: HybridTime(milliseconds: lone.nowMs + LoneNode.wallOffsetMs + 5), node: NodeID(3))
         lone.message(from: NodeID(3), .prepare(Prepare(key: key, ballot: later)))
-        #expect(try lone.store.register(key).promised == later)
+        #expect(lone.node.unstoredPromises.promised(for: key) == later)
         lone.store.damaged = [key]
         let cell = Cell(version: earlier, base: nil, content: .value([1]), expiryMs: nil)
         let accept = Message.accept(Accept(key: key, ballot: earlier, cell: cell, next: nil))
