@@ -243,7 +243,7 @@ package struct ClusterDiagnosis {
         var notes = Redundancy(answers).notes + Delays(answers).notes + QueueHealth(answers).notes
         notes += UnfinishedUpgrade(answers).notes + ClusterTimeHealth(answers).notes + SlowLinks(answers).notes
         notes += StoredDamage(answers, labels).notes
-        notes += KeyStorageHealth(answers).notes + TrailingNodes(answers.statistics).notes(labels)
+        notes += KeyStorageHealth(answers).notes + TrailingNodes(answers.statistics).notes(in: answers.cluster)
         notes += BackupHealth(answers.backups).notes
         for member in members {
             func statistic(_ statistic: Statistic) -> UInt64 { self.statistic(statistic, of: member.id) }

@@ -22,8 +22,10 @@ package struct TrailingNodes {
             || satisfied.contains(partition.primary) && trailing.contains { $0.id == replica }
     }
 
-    func notes(_ labels: NodeLabels) -> [String] {
-        trailing.map { labels[$0.id] }.sorted().map {
+    /// One sentence for each trailing node.
+    package func notes(in cluster: ClusterState) -> [String] {
+        let labels = NodeLabels(cluster.ringMembers)
+        return trailing.map { labels[$0.id] }.sorted().map {
             "the disk of \($0) is many times slower than the others: \($0) gets every write, but publishes wait for it only where it is needed"
         }
     }

@@ -519,6 +519,7 @@ import Wire
         scene.statistics = [1: ["partitions_under_replicated": lagging], 3: ["trailing": 1]]
         #expect(scene.report.problems.map(\.kind) == (lagging == 0 ? [] : [.underReplicated]))
         #expect(scene.report.notes.contains { $0.hasPrefix("the disk of n3") })
+        #expect(DoctorReport(scene.answers, [:]).checks.flatMap(\.notes).contains { $0.hasPrefix("the disk of n3") })
         #expect(DrainCheck(scene.answers.cluster.ringMembers[0], scene.answers).obstacles.count == lagging)
     }
 

@@ -152,7 +152,7 @@ struct DoctorReport: Encodable, Sendable {
     }
 
     private static func latency(_ answers: ClusterAnswers) -> Finding {
-        let notes = Delays(answers).notes
+        let notes = Delays(answers).notes + TrailingNodes(answers.statistics).notes(in: answers.cluster)
         guard notes.isEmpty else { return .noted(notes) }
         let count = answers.statistics.count { (try? $0.statistics.get())?[.recentPauses] != nil }
         guard count > 0 else { return .unknown(": no node reports it") }
