@@ -46,6 +46,8 @@ package enum Mutation: String, CaseIterable, Sendable {
     case versionBoundIgnored
     /// A bounded write is refused while a minority may still hold its proposal.
     case boundRefusedWithoutCommit
+    /// An operation that ends before its first round keeps its key's turn.
+    case earlyRefusalKeepsTurn
     /// A node stays in service although its syncs are overdue.
     case slowDiskUnnoticed
     /// A node withdraws although its peers' disks are as slow as its own.

@@ -570,6 +570,9 @@ extension Node {
             || partitions.hasPacedPublishes || transactions.isBusy
     }
 
+    /// Whether a key's turn is taken although no operation runs, which would block the key for good.
+    package var hasOrphanedTurn: Bool { coordinator.operations.count == 0 && !coordinator.queues.isEmpty }
+
     /// What stands where at the moment, by name.
     package var gauges: [NodeStatistics.Item] {
         coordinator.gauges + partitions.gauges(context) + context.gauges + replica.gauges(context) + watches.gauges

@@ -82,7 +82,9 @@ struct RegisterCoordinator {
     /// Runs an operation whose turn it is.
     mutating func run(_ operation: Operation, _ context: inout NodeContext) {
         // `finish` must pass the turn on, even if the operation ends before its first round.
-        if case .queued = operation.phase { operation.phase = .pausing(untilMs: .max, .restart) }
+        if case .queued = operation.phase, !Mutation.earlyRefusalKeepsTurn.isOn {
+            operation.phase = .pausing(untilMs: .max, .restart)
+        }
         if !waiters.isEmpty, operation.isConditional || operation.intent != nil, operation.carriedRelease == nil,
             waiters.mustWait(operation.id, on: operation.key)
         {

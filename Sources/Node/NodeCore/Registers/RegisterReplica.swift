@@ -162,6 +162,11 @@ struct RegisterReplica {
         if context.ring?.next != nil, context.stamp() < context.promises.floor.time {
             return (recovering(&context), nil)
         }
+        if context.ring?.next != nil, context.needsUpgradeToCopy(peer) {
+            let detail = "\(context.name(of: peer)) cannot copy the promises of this ring: upgrade it"
+            context.note(.warning, detail)
+            return (.error(ErrorMessage(code: .notReady, detail: detail)), nil)
+        }
         let page = try context.store.registers(RegisterQuery(request))
         let isOlder = context.peers.lacks(.sixthRelease, at: peer)
         let items = page.items.map { item in

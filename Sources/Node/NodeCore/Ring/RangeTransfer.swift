@@ -279,7 +279,9 @@ extension RegisterReplica {
     /// A replica's first response in the joint epoch has moved the clock past all that it promised before. Later promises are
     /// asked of the new owners too.
     private mutating func coverUnstoredPromises(ofSendersOf answers: [Message?], _ context: inout NodeContext) {
-        let senders = zip(transfer.asked, answers).filter { $1 != nil && !transfer.covered.contains($0) }.map(\.0)
+        let senders = zip(transfer.asked, answers).filter { node, answer in
+            answer != nil && !transfer.covered.contains(node) && !context.peers.lacks(.sixthRelease, at: node)
+        }.map(\.0)
         guard !senders.isEmpty, !TransactionMutation.copyWithoutFloor.isOn else { return }
         transfer.covered += senders
         let now = context.stamp()

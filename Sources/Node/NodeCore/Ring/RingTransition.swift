@@ -37,6 +37,12 @@ extension RingManager {
                     "\(copier.name) would have to copy keys and does not answer: bring it back, or remove all lost nodes in one change, as in 'stormo ring remove n4,n5'\(hint)"
                 )
             }
+            if let copier = plan.shares.first(where: { $0.copies > 0 && context.needsUpgradeToCopy($0.node) }) {
+                throw RingRefusal(
+                    .ringRefused,
+                    "\(copier.name) runs a release before 0.6.0, which cannot copy keys from more than three replicas of this one: upgrade it first"
+                )
+            }
             let isAbort = if case .abort = request.change { true } else { false }
             let joint = Ring(
                 clusterID: ring.clusterID, epoch: Epoch(ring.epoch.rawValue + 1), layout: ring.layout,

@@ -24,7 +24,7 @@ package enum TransactionMutation: String, CaseIterable, Sendable {
     case scanSkipsHeldTombstone, comparisonIgnoresIntent, hintIgnoresIntent, youngerNeverYields, retryHoldsNoReads
     // Recovery, repair and upgrades.
     case abortSkipsSlot, noSweep, repairDropsIntent, collectorDropsIntent, transferDropsIntent
-    case enabledBeforeAllUpgraded, copyWithoutFloor
+    case enabledBeforeAllUpgraded, copyWithoutFloor, olderNodeCopiesWithoutFloor
     // Sick partitions and full disks.
     case commitIgnoresHealth, batchesNeverDeferred, deferredBatchNotStored, barrierIgnored, barrierLiftedUnchecked
     case replayIgnoresDeferred, readBeyondEndUnconfirmed, isolatedPrimaryReportsEnd

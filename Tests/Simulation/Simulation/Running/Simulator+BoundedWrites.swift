@@ -1,12 +1,17 @@
 import NodeCore
 import Wire
 
-/// Overwrites with a bound on their version. The histories count a refused one as never done.
+/// Writes with a bound on their version. The histories count a refused one as never done.
 extension Simulator {
     /// How long before it is sent an operation is stamped, if it is bounded. Old stamps bring the bound within reach of a retry.
     func boundedStampAgeMs(of planned: PlannedOperation) -> UInt64? {
-        guard isStormy, scenario.hasBoundedWrites, planned.kind == .put else { return nil }
-        return FrameHeader.versionBoundMs - planned.draw >> 16 % 40
+        guard isStormy, scenario.hasBoundedWrites else { return nil }
+        switch planned.kind {
+        case .put: return FrameHeader.versionBoundMs - planned.draw >> 16 % 40
+        // A ballot that was promised with the previous change is past the bound only if the stamp is older still.
+        case .putIfVersion: return FrameHeader.versionBoundMs - 40 + planned.draw >> 16 % 80
+        default: return nil
+        }
     }
 
     /// No replica stores the value of a bounded write under a later version.
@@ -20,7 +25,7 @@ extension Simulator {
 }
 
 extension Scenario {
-    /// Whether the scenario's plain puts are bounded.
+    /// Whether the scenario's plain puts and compare-and-sets are bounded.
     var hasBoundedWrites: Bool {
         var dice = Dice(seed: seed, Self.clientDice, 1 << 48)
         return dice.chance(0.1)

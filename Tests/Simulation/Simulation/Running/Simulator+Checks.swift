@@ -6,6 +6,9 @@ extension Simulator {
     /// With all faults over, every key can be read and written at every node within a bounded time, and what is read there
     /// is part of the histories.
     func finalOperations() {
+        if let node = cluster.nodes.firstIndex(where: { $0?.hasOrphanedTurn == true }) {
+            return fail("turns", "n\(node + 1) keeps the turn of a key for an operation that has ended")
+        }
         for family in KeyFamily.allCases where family != .weak {
             for key in (scenario.keys[family] ?? []).indices {
                 for node in cluster.virtualNodes.indices { insist(family == .lock ? .getLock : .get, key, node) }

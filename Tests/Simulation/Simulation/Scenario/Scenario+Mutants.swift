@@ -8,7 +8,8 @@ extension Scenario {
         case .node(.stopForgetsPromises): stopsOnPurpose
         case .node(.evictedPromiseForgotten): limits.replica.unstoredPromisesMax == 2
         case .node(.fastPathWithoutPromise): aim == .promisedPaths
-        case .node(.versionBoundIgnored), .node(.boundRefusedWithoutCommit): hasBoundedWrites
+        case .node(.versionBoundIgnored), .node(.boundRefusedWithoutCommit), .node(.earlyRefusalKeepsTurn):
+            hasBoundedWrites
         case .node(.slowDiskUnnoticed), .node(.withdrawsWithoutComparing), .node(.withdrawnPrimaryStays):
             hasSlowDisksAtEnd
         case .node(.rollbackKeepsCollected): aim == .collection && kinds.contains(.rolledBackDisks)
@@ -44,6 +45,7 @@ extension Scenario {
             TransactionDrill(seed: seed) != nil
         case .slowerDiskUnnoticed, .trailingFollowerStaysOut, .trailingLeavesMinority: drills(.unequalDisks)
         case .copyWithoutFloor: drills(.movedPromises)
+        case .olderNodeCopiesWithoutFloor: drills(.olderOwners)
         case .trailsWithoutComparing: drills(.equalDisks)
         case .commitIgnoresHealth: drills(.sickPartitions)
         case .batchesNeverDeferred, .deferredBatchNotStored, .barrierIgnored, .replayIgnoresDeferred:

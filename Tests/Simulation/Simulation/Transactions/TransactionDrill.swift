@@ -10,7 +10,7 @@ struct TransactionDrill {
         case sickPartitions, deferredBatches, lateDeferrals, replacedPrimaries, twoFullDisks, cancellations,
             outcomeBudgets
         case lostReleases, interruptedStreaks
-        case unequalDisks, equalDisks, movedPromises
+        case unequalDisks, equalDisks, movedPromises, olderOwners
     }
 
     let kind: Kind
@@ -53,6 +53,7 @@ struct TransactionDrill {
         case .unequalDisks: publishBesideSlowerDisk()
         case .equalDisks: slowAllDisks()
         case .movedPromises: moveUnstoredPromise()
+        case .olderOwners: addOlderOwner()
         }
     }
 
@@ -143,6 +144,29 @@ struct TransactionDrill {
         }
         return scene.replicas(of: keys[0]).contains(3) && scene.cluster.stores[3].durablePromise(keys[0]) < promised
             ? "the new owner of an absent key lacks its promise" : nil
+    }
+
+    /// Only a ring of more than three replicas refuses an older node, and the upgrade ends the refusal.
+    private func addOlderOwner() -> String? {
+        var limits = CoreLimits()
+        limits.virtualNodes = 2
+        limits.replicationFactor = seed / 50 % 2 == 0 ? 5 : 3
+        let scene = TransactionCluster(nodes: 6, members: 5, seed: seed, limits: limits)
+        scene.cluster.features = .known
+        _ = scene.ask(.readRequest(ReadRequest(key: keys[0], consistency: .serial)))
+        let coordinator = scene.replicas(of: keys[0])[0]
+        func add(_ features: ProtocolFeatures) -> Bool {
+            for node in 0..<5 { scene.cluster.input(node, .peerFeatures(5.nodeID, features)) }
+            let change = ChangeRing(change: .add("n6"), dryRun: false)
+            return scene.ask(.changeRing(change), at: coordinator)?.type == .ringPlan
+        }
+        let isAdded = add(ProtocolFeatures.known.subtracting(.sixthRelease))
+        guard isAdded == (limits.replicationFactor == 3) else {
+            return "\(limits.replicationFactor) replicas \(isAdded ? "accept" : "refuse") an older node"
+        }
+        guard isAdded || add(.known) else { return "an upgraded node is refused" }
+        let hasEnded = scene.cluster.run(forMs: 10_000) { scene.cluster.nodes[5]?.ring?.epoch == Epoch(3) }
+        return hasEnded ? nil : "the ring's change does not end"
     }
 
     private func meetOlderNode() -> String? {
