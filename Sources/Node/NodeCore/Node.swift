@@ -237,7 +237,7 @@ package struct Node {
             let header = FrameHeader(
                 type: message.type, requestID: request, time: HybridTime(milliseconds: context.wallMs),
                 epoch: context.epoch)
-            replica.answerOwn(message, header, &context)
+            answerOwn(message, header)
         case .answer(let request, let answer): takeOwn(answer, to: request)
         case .request(let request, let message):
             let header = FrameHeader(type: message.type, requestID: request, time: .zero, epoch: context.epoch)
@@ -261,6 +261,15 @@ package struct Node {
         case .describe(let topics, let channel, let request):
             partitions.describe(topics, for: channel, request, &context)
         }
+    }
+
+    private mutating func answerOwn(_ message: Message, _ header: FrameHeader) {
+        if case .collect(let request) = message { findAwaitedTombstones(of: request) }
+        replica.answerOwn(message, header, &context)
+    }
+
+    private mutating func findAwaitedTombstones(of request: Collect) {
+        context.awaitedTombstones = partitions.findAwaitedTombstones(among: request.items, &context)
     }
 
     private mutating func takeOwn(_ answer: Message, to request: RequestID) {
@@ -312,7 +321,7 @@ package struct Node {
         case .ownRequest(let header, let message):
             let header = rechecked(header)
             if let refusal = context.refusal(ofOwn: header) { return takeOwn(.error(refusal), to: header.requestID) }
-            replica.answerOwn(message, header, &context)
+            answerOwn(message, header)
         case .message(let message, let node): receiveFromNode(message, node)
         case .fetch(let waiting): partitions.resume(waiting, &context)
         case .offset(let ask, let channel, let request): partitions.findOffset(ask, for: channel, request, &context)
@@ -411,7 +420,10 @@ package struct Node {
                 versionBound: header.versionBound, &context)
         case .scanRequest(let scan):
             coordinator.start(.scan(scan), key: Key(scan.prefix), for: .client(channel, request), &context)
-        case .prepare, .accept, .replicaRead, .replicaScan, .rangeRequest, .subscribe, .collect:
+        case .prepare, .accept, .replicaRead, .replicaScan, .rangeRequest, .subscribe:
+            replica.answer(message, header, of: peer, to: channel, &context)
+        case .collect(let collect):
+            findAwaitedTombstones(of: collect)
             replica.answer(message, header, of: peer, to: channel, &context)
         case .watchRequest(let watch): watches.watch(watch, for: channel, request, &context)
         case .treeRequest(let tree): repair.makeTree(tree, for: channel, request, &context)

@@ -50,6 +50,8 @@ struct NodeContext {
     var usesTransactions = false
     /// Whether a backup reads the logs, so that retention and compaction have to wait.
     var areLogsPinned = false
+    /// The keys of the `collect` request under way whose tombstones this node's partitions still have to read.
+    var awaitedTombstones: [Key] = []
     /// What the shell is to do.
     var outputs: [NodeOutput] = []
     private var inbox: Deque<InternalMessage> = []

@@ -61,6 +61,27 @@ import Wire
         cluster.stores.allSatisfy { (try? count($0)) == 0 }
     }
 
+    @Test func `expired values shrink to tombstones while a replica is dead, after the grace period`() {
+        let cluster = cluster()
+        let value = String(repeating: "v", count: 200)
+        change(cluster, 0..<30, put(value, ttlMs: 2_000))
+        change(cluster, 30..<40, put(value, ttlMs: 600_000))
+        cluster.crash(2)
+        cluster.announce(2, .dead)
+        func valueCounts() -> [Int] {
+            cluster.stores.map {
+                $0.registers.count { !$0.key.isSystem && $0.value.accepted?.cell.contentBytes == 200 }
+            }
+        }
+        cluster.run(forMs: 17_000)
+        #expect(valueCounts() == [40, 40, 40])
+        #expect(cluster.run(forMs: 20_000) { valueCounts() == [10, 10, 40] })
+        cluster.restart(2)
+        cluster.announce(2, .alive)
+        #expect(cluster.run(forMs: 60_000) { cluster.stores.allSatisfy { (try? count($0)) == 10 } })
+        #expect(read(cluster, 30, at: 2)?.content == .value(Array(value.utf8)))
+    }
+
     @Test(arguments: 1...3) func whatIsDeletedOrExpiredIsGoneAfterTheGracePeriod(nodes: Int) throws {
         let cluster = cluster(nodes)
         change(cluster, 0..<15, put("v"))

@@ -1,14 +1,22 @@
 import DequeModule
 import Wire
 
-/// Frees expired values once the disk is full, instead of keeping them for the grace period.
+/// Frees expired values that collection cannot drop in time: at once on a full disk, and after the grace period while a replica is dead.
 ///
 /// A pass walks this node's registers and starts a serial read of each expired one. That read proposes the value's tombstone
 /// (`Cell.swept`), so a majority decides, and a replica with a stale copy or a wrong clock cannot free a live value.
 struct ExpirySweep {
+    /// Which expired values a pass frees.
+    private enum Scope {
+        /// Those whose first replica is this node, so that full nodes do not compete for a key.
+        case own
+        case all
+        /// Those past the grace period that have a dead replica, and this node as their first living one.
+        case uncollectable
+    }
+
     private struct Pass {
-        /// Whether it leaves out the keys whose first replica is another node, so that full nodes do not compete for a key.
-        let isOwnOnly: Bool
+        let scope: Scope
         let beganMs: UInt64
         var after: Key?
         var hasMore = true
@@ -18,19 +26,30 @@ struct ExpirySweep {
     private let limits: CoreLimits.Repair
     private var pass: Pass?
     private var resumeMs: UInt64 = 0
+    /// When the ring is next searched for a dead member.
+    private var nextReviewMs: UInt64
     private(set) var inFlight = 0
     /// Expired values whose read has succeeded.
     private(set) var sweptCount: UInt64 = 0
 
-    init(limits: CoreLimits.Repair) { self.limits = limits }
+    init(limits: CoreLimits.Repair, nowMs: UInt64) {
+        self.limits = limits
+        nextReviewMs = limits.repairIntervalMs > 0 ? nowMs + limits.repairIntervalMs : .max
+    }
 
     var isIdle: Bool { pass == nil }
 
-    /// Begins a pass if the disk is full, and goes on with it. A pass runs to its end although the disk has room meanwhile.
+    /// Begins a pass if one is due, and goes on with it. A pass runs to its end although the disk has room meanwhile.
     mutating func advance(_ context: inout NodeContext) {
         guard inFlight == 0, context.nowMs >= resumeMs else { return }
         if pass == nil, context.store.acceptsOnlyDeletions, !Mutation.fullDiskKeepsExpired.isOn {
-            pass = Pass(isOwnOnly: true, beganMs: context.nowMs)
+            pass = Pass(scope: .own, beganMs: context.nowMs)
+        }
+        if pass == nil, context.nowMs >= nextReviewMs {
+            nextReviewMs = context.nowMs + limits.repairIntervalMs
+            if context.ring?.members.contains(where: { context.isDead($0.id) }) == true {
+                pass = Pass(scope: .uncollectable, beganMs: context.nowMs)
+            }
         }
         guard pass != nil, let ring = context.ring, ring.next == nil, context.isReplicaReady,
             context.store.acceptsDeletions, context.hasRoomForBackgroundWork
@@ -62,12 +81,24 @@ struct ExpirySweep {
         for item in page.items {
             guard let cell = item.state.accepted?.cell, cell.isLongExpired(atMs: context.wallMs, context.limits),
                 cell.contentBytes >= limits.sweepValueBytesMin,
-                !pass.isOwnOnly || ring.replicas(of: item.key.token).first == context.identity.id
+                includes(cell, on: ring.replicas(of: item.key.token), in: pass.scope, context)
             else { continue }
             pass.found.append((item.key, cell.contentBytes))
         }
         (pass.after, pass.hasMore) = (page.items.last?.key, page.hasMore)
         self.pass = pass
+    }
+
+    private func includes(_ cell: Cell, on replicas: [NodeID], in scope: Scope, _ context: NodeContext) -> Bool {
+        switch scope {
+        case .own: return replicas.first == context.identity.id
+        case .all: return true
+        case .uncollectable:
+            let living = replicas.filter { !context.isDead($0) }
+            let lacksOnlyMinority = living.count < replicas.count && 2 * living.count > replicas.count
+            return lacksOnlyMinority && living.first == context.identity.id
+                && (cell.expiryMs ?? 0) + context.limits.graceMs < context.wallMs
+        }
     }
 
     /// A promise journals the value once more, so a group is small beside the disk's reserve.
@@ -83,7 +114,7 @@ struct ExpirySweep {
     }
 
     private mutating func end(_ ended: Pass, nowMs: UInt64) {
-        pass = ended.isOwnOnly ? Pass(isOwnOnly: false, beganMs: ended.beganMs) : nil
+        pass = ended.scope == .own ? Pass(scope: .all, beganMs: ended.beganMs) : nil
         if pass == nil { resumeMs = nowMs + max(limits.sweepPauseMs, nowMs - ended.beganMs) }
     }
 }

@@ -137,7 +137,7 @@ struct AntiEntropy {
     init(_ context: NodeContext, seed: UInt64) {
         limits = context.limits.repair
         pace = RepairPace(limits)
-        sweep = ExpirySweep(limits: limits)
+        sweep = ExpirySweep(limits: limits, nowMs: context.nowMs)
         comparison = RangeComparison(startedMs: context.nowMs, intervalMs: limits.repairIntervalMs, seed: seed)
     }
 

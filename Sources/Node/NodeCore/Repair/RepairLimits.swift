@@ -57,7 +57,7 @@ extension CoreLimits {
         package var collectKeys = 128
         /// The shortest pause between two comparisons on a full disk, in milliseconds: they collect old tombstones.
         package var fullDiskRepairPauseMs: UInt64 = 10_000
-        /// Bytes of the smallest expired value that a full disk frees early. A smaller one takes hardly more than its tombstone,
+        /// Bytes of the smallest expired value that a sweep frees. A smaller one takes hardly more than its tombstone,
         /// and freeing it would begin its grace period again.
         package var sweepValueBytesMin = 128
         /// Bytes of expired values that are freed at a time, beside the last one.

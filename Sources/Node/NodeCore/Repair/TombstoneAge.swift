@@ -10,6 +10,18 @@ extension NodeContext {
     /// only keeps cells longer. (One that leads by more than the drift allowed is not heard: its word does not count.)
     private var ageClockMs: UInt64 { min(wallMs, ceiling.persisted.milliseconds) }
 
+    /// Forgets the registers of a page that hold only an old promise, as a refused write of an absent key may leave. No other replica has
+    /// to agree, because the floor of unstored promises takes their place.
+    mutating func dropOldPromises(in page: RegisterPage) {
+        let beforeMs = ageClockMs - min(ageClockMs, limits.graceMs)
+        let old = page.items.filter { $0.state.accepted == nil && $0.state.promised.time.milliseconds < beforeMs }
+        guard let highest = old.map(\.state.promised.time).max(), hasRoomForBackgroundWrites, ring?.next == nil,
+            isReplicaReady, !peers.includesNode(lacking: .sixthRelease)
+        else { return }
+        if !TransactionMutation.droppedPromiseUncovered.isOn { _ = promises.storeFloor(atLeast: highest, in: store) }
+        for item in old { gate.wrote(item.key, store.apply(.forget(item.key))) }
+    }
+
     /// Whether a register could be forgotten, as far as this replica knows.
     func isDroppable(_ state: RegisterState) -> Bool {
         let now = ageClockMs

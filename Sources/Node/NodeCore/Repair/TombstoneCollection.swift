@@ -13,8 +13,14 @@ extension RegisterReplica {
         var confirmed: [Bool] = []
         var needed: JournalSequence?
         for item in request.items {
+            let isAwaited = context.awaitedTombstones.contains(item.key)
             var isConfirmed = false
-            if mayCollect(item.key, context) {
+            if item.key.endsLogs, context.ring?.replicas(of: item.key.token).contains(context.identity.id) == false {
+                // This node has no copy, and is asked only about its logs.
+                confirmed.append(!isAwaited)
+                continue
+            }
+            if mayCollect(item.key, context), !isAwaited {
                 do throws(StoreError) {
                     // The floor of unstored promises outlives the register, so a crash delays no collection.
                     let state = try storedState(item.key, context).promising(context.promises.listed(for: item.key))

@@ -2,16 +2,19 @@ import Wire
 
 /// The side of tombstone collection that asks: first whether all replicas hold just this cell, then to drop it.
 extension AntiEntropy {
-    /// Asks all replicas about the next cells that could go.
+    /// Asks about the next cells that could go. Those that end logs have a question of their own, which goes to every member.
     mutating func askToCollect(_ context: inout NodeContext) {
-        let items = Array(comparison.candidates.prefix(limits.collectKeys))
-        comparison.candidates.removeFirst(items.count)
+        let next = comparison.candidates.prefix(limits.collectKeys)
+        let endsLogs = next.first?.key.endsLogs
+        let items = next.filter { $0.key.endsLogs == endsLogs }
+        comparison.candidates.replaceSubrange(next.indices, with: next.filter { $0.key.endsLogs != endsLogs })
         collect(items, isAgreed: false, &context)
     }
 
     private mutating func collect(_ items: [Collect.Item], isAgreed: Bool, _ context: inout NodeContext) {
         guard let ring = context.ring else { return }
-        let replicas = [context.identity.id] + comparison.peers
+        let asksAll = !isAgreed && items.first?.key.endsLogs == true
+        let replicas = asksAll ? ring.members.map(\.id) : [context.identity.id] + comparison.peers
         comparison.collecting = (items, isAgreed)
         let quorum = Mutation.tombstoneOnMajority.isOn ? ring.quorum : replicas.count
         askForRepair(
@@ -30,7 +33,7 @@ extension AntiEntropy {
             let words = answers.compactMap { answer in
                 if case .collected(let collected)? = answer { collected.confirmed } else { nil }
             }
-            let needed = Mutation.tombstoneOnMajority.isOn ? context.ring?.quorum ?? .max : comparison.peers.count + 1
+            let needed = Mutation.tombstoneOnMajority.isOn ? context.ring?.quorum ?? .max : answers.count
             let agreed = items.indices.filter { index in
                 words.count { index < $0.count && $0[index] } >= needed
             }

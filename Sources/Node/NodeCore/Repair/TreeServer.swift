@@ -123,6 +123,7 @@ extension AntiEntropy {
     {
         do throws(StoreError) {
             let page = try context.store.registers(query)
+            context.dropOldPromises(in: page)
             trees.keysLeft -= page.items.count + 1
             if page.hasMore, page.items.count < query.limit { trees.keysLeft = min(trees.keysLeft, keysSpared) }
             return page

@@ -25,6 +25,8 @@ package enum TransactionMutation: String, CaseIterable, Sendable {
     // Recovery, repair and upgrades.
     case abortSkipsSlot, noSweep, repairDropsIntent, collectorDropsIntent, transferDropsIntent
     case enabledBeforeAllUpgraded, copyWithoutFloor, olderNodeCopiesWithoutFloor
+    // Collection.
+    case tombstoneGoesBeforeLogs, droppedPromiseUncovered
     // Sick partitions and full disks.
     case commitIgnoresHealth, batchesNeverDeferred, deferredBatchNotStored, barrierIgnored, barrierLiftedUnchecked
     case replayIgnoresDeferred, readBeyondEndUnconfirmed, isolatedPrimaryReportsEnd

@@ -46,6 +46,8 @@ extension Scenario {
         case .slowerDiskUnnoticed, .trailingFollowerStaysOut, .trailingLeavesMinority: drills(.unequalDisks)
         case .copyWithoutFloor: drills(.movedPromises)
         case .olderNodeCopiesWithoutFloor: drills(.olderOwners)
+        case .tombstoneGoesBeforeLogs: drills(.absentReplicas)
+        case .droppedPromiseUncovered: drills(.oldPromises)
         case .trailsWithoutComparing: drills(.equalDisks)
         case .commitIgnoresHealth: drills(.sickPartitions)
         case .batchesNeverDeferred, .deferredBatchNotStored, .barrierIgnored, .replayIgnoresDeferred:

@@ -11,6 +11,7 @@ struct TransactionDrill {
             outcomeBudgets
         case lostReleases, interruptedStreaks
         case unequalDisks, equalDisks, movedPromises, olderOwners
+        case absentReplicas, oldPromises
     }
 
     let kind: Kind
@@ -54,6 +55,8 @@ struct TransactionDrill {
         case .equalDisks: slowAllDisks()
         case .movedPromises: moveUnstoredPromise()
         case .olderOwners: addOlderOwner()
+        case .absentReplicas: deleteTopicWithoutReplica()
+        case .oldPromises: collectStoredPromise()
         }
     }
 
