@@ -41,6 +41,10 @@ extension RegisterState {
     func promising(_ ballot: Ballot) -> RegisterState {
         RegisterState(promised: max(promised, ballot), accepted: accepted)
     }
+
+    /// Raises the promise in place, which spares a read the copy of its cell.
+    @inline(__always)
+    mutating func promise(atLeast ballot: Ballot) { promised = max(promised, ballot) }
 }
 
 extension Ballot {
@@ -57,13 +61,19 @@ extension RegisterReplica {
     /// The acceptor's state of a key, which every answer as a replica starts from.
     @inline(__always)
     func acceptorState(_ key: Key, _ context: NodeContext) throws(StoreError) -> RegisterState {
-        try storedState(key, context).promising(context.promises.promised(for: key))
+        var state = try storedState(key, context)
+        state.promise(atLeast: context.promises.promised(for: key))
+        return state
     }
 
     /// The state of a key without the promises that were given from memory.
     @inline(__always)
     func storedState(_ key: Key, _ context: NodeContext) throws(StoreError) -> RegisterState {
-        do throws(StoreError) { return promiseFloor.applied(to: try context.store.register(key)) } catch {
+        do throws(StoreError) {
+            var state = try context.store.register(key)
+            state.promise(atLeast: promiseFloor.ballot)
+            return state
+        } catch {
             if Mutation.stateLossVotes.isOn, case .corrupt = error { return .empty }
             throw error
         }
