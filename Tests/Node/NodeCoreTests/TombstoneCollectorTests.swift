@@ -69,8 +69,8 @@ import Wire
         cluster.crash(2)
         cluster.announce(2, .dead)
         func valueCounts() -> [Int] {
-            cluster.stores.map {
-                $0.registers.count { !$0.key.isSystem && $0.value.accepted?.cell.contentBytes == 200 }
+            cluster.stores.map { store in
+                (0..<40).count { (try? store.register(Key("k\($0)")))?.accepted?.cell.contentBytes == 200 }
             }
         }
         cluster.run(forMs: 17_000)
