@@ -52,6 +52,19 @@ import Wire
         #expect(!scene.cluster.notes.contains { $0.contains("withdraws") })
     }
 
+    @Test(arguments: [true, false]) func `a full primary withdraws only if its disk also hangs`(hangs: Bool) throws {
+        let scene = try TopicScene()
+        try scene.publish(["a"])
+        let sick = try #require(scene.primary)
+        scene.cluster.stores[sick].readOnlyReason = "the disk is full"
+        scene.cluster.stores[sick].hasReserve = true
+        if hangs { scene.cluster.setSync(of: sick, toMs: 1_000_000) }
+        write(scene, through: (sick + 1) % 3, forMs: 5_000)
+        #expect(scene.cluster.isWithdrawn(sick) == hangs)
+        #expect(scene.primary != sick)
+        #expect(try scene.publish(["b"]) == 1)
+    }
+
     @Test func slowNodesDoNotKeepEachOtherWriting() throws {
         let scene = try TopicScene()
         for node in 0..<3 { scene.cluster.setSync(of: node, toMs: 150) }

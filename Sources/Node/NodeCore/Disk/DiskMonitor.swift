@@ -77,14 +77,14 @@ struct DiskMonitor {
         return context.peers.withdrawn != before
     }
 
-    /// How long syncs take, if that is too long. A disk that takes no writes has its own rules.
+    /// How long syncs take, if that is too long. A disk that takes not even deletions has its own rules.
     private func slowSyncMs(_ context: NodeContext) -> UInt64? {
         let waitMs = syncs.waitMs ?? 0
         var slowMs = waitMs >= limits.overdueMs ? waitMs : nil
         if let last = syncs.last, syncs.slowStreak >= limits.slowSyncs, context.nowMs < last.atMs + limits.overdueMs {
             slowMs = max(waitMs, last.tookMs)
         }
-        return slowMs == nil || context.store.readOnlyReason != nil || Mutation.slowDiskUnnoticed.isOn ? nil : slowMs
+        return slowMs == nil || !context.store.acceptsDeletions || Mutation.slowDiskUnnoticed.isOn ? nil : slowMs
     }
 
     /// Whether peers that have answered two probes quickly form a quorum for every key. One answer could follow a stall that all shared.
