@@ -29,7 +29,9 @@ extension NodeContext {
         }
         // A write that its caller has given up must not replace what was written since: a node that hung finds such ones when it wakes.
         let isOfClient = peer == .none && (message.type == .writeRequest || message.type == .transact)
-        let maxMs = isOfClient ? limits.clientWriteAgeMaxMs : limits.operationAgeMaxMs
+        // The log may have deleted the first copy of a transaction's batch that comes late.
+        let isTagged = message.type == .publishTagged && !TransactionMutation.latePublishTaken.isOn
+        let maxMs = isOfClient || isTagged ? limits.clientWriteAgeMaxMs : limits.operationAgeMaxMs
         return ageRefusal(of: header, maxMs: maxMs)
     }
 

@@ -22,6 +22,9 @@ struct PlanCompletion {
     private var deadlineMs: UInt64
     /// When the batches that are still open are deferred.
     private let deferralMs: UInt64
+    /// Until when the plan may be published or deferred without a new read of its slot. Later another node may have finished it, and
+    /// the log may have deleted the batch by which the primary would recognise a repetition.
+    private let trustedUntilMs: UInt64
     private var tickedMs: UInt64
     /// After a stall of this node, the primaries get until this time to respond.
     private var graceEndMs: UInt64 = 0
@@ -45,6 +48,7 @@ struct PlanCompletion {
         deadlineMs = context.nowMs + context.limits.operationTimeoutMs
         deferralMs =
             TransactionMutation.batchesNeverDeferred.isOn ? .max : context.nowMs + context.limits.transactions.overdueMs
+        trustedUntilMs = context.nowMs + context.limits.transactions.overdueMs + 3 * context.limits.operationTimeoutMs
         tickedMs = context.nowMs
         attempt = decision.attempt
         plan = decision.plan ?? TransactionPlan()
@@ -72,6 +76,7 @@ struct PlanCompletion {
     /// Begins the first stage that has work.
     mutating func start(_ primaries: PrimaryCalls, _ context: inout NodeContext) -> End? {
         while let stage = stages.first {
+            if isOutdated(context) { return .timedOut }
             open = Array(0..<itemCount(of: stage))
             for item in open where stage != .releasing || !kept.contains(item) { send(item, primaries, &context) }
             guard open.isEmpty else { return nil }
@@ -106,6 +111,7 @@ struct PlanCompletion {
 
     /// Time ends only retries, so a slow cluster still gets through all stages.
     mutating func tick(_ primaries: PrimaryCalls, _ context: inout NodeContext) -> End? {
+        if isOutdated(context) { return .timedOut }
         let stallMs = context.limits.transactions.overdueMs / 2
         if context.nowMs > exchange(&tickedMs, with: context.nowMs) + stallMs { graceEndMs = context.nowMs + stallMs }
         if stages.first == .publishing, isDeferralDue(primaries, context), context.mayDeferBatches {
@@ -116,9 +122,25 @@ struct PlanCompletion {
         }
         guard !failed.isEmpty, context.nowMs >= retryMs else { return nil }
         let awaitsDeferral = stages.first == .publishing && deferralMs != .max && context.mayDeferBatches
-        guard context.nowMs < deadlineMs || awaitsDeferral else { return .timedOut }
+        guard context.nowMs < deadlineMs || awaitsDeferral else {
+            if stages.first == .releasing { dropPublishesFromSlot(&context) }
+            return .timedOut
+        }
         for item in exchange(&failed, with: []) { send(item, primaries, &context) }
         return nil
+    }
+
+    /// A key may stay out of reach for longer than a log keeps a batch, so the next completion of this plan must not publish again.
+    private func dropPublishesFromSlot(_ context: inout NodeContext) {
+        guard !plan.publishes.isEmpty, !TransactionMutation.unreleasedPlanRepublishes.isOn else { return }
+        var rest = plan
+        rest.publishes = []
+        context.setSlot(slot, to: TransactionSlot(attempt: attempt, plan: rest).encoded, if: version, for: .nobody)
+    }
+
+    private func isOutdated(_ context: NodeContext) -> Bool {
+        context.nowMs > trustedUntilMs && [.publishing, .deferring, .republishing].contains(stages.first)
+            && !TransactionMutation.wokenNodeRepublishes.isOn
     }
 
     /// A partition that is only busy gets more time: deferring would add to its load, and its barrier would refuse other transactions.

@@ -13,6 +13,7 @@ package enum TransactionMutation: String, CaseIterable, Sendable {
     case commitUnconditional, unknownCommitReleases, unknownCommitRetried
     // Publish.
     case publishBeforeCommit, publishTrustsProducerTable, searchStartsAtLogEnd, foundBatchAnsweredEarly
+    case wokenNodeRepublishes, latePublishTaken, unreleasedPlanRepublishes
     // Release.
     case releaseBeforePublish, releaseIgnoresBase, releaseWithoutCommit, slotFreedBeforeRelease
     // Groups.

@@ -48,6 +48,8 @@ extension Scenario {
         case .olderNodeCopiesWithoutFloor: drills(.olderOwners)
         case .tombstoneGoesBeforeLogs: drills(.absentReplicas)
         case .droppedPromiseUncovered: drills(.oldPromises)
+        case .wokenNodeRepublishes, .unreleasedPlanRepublishes: drills(.frozenPublishers)
+        case .latePublishTaken: drills(.latePublishes)
         case .trailsWithoutComparing: drills(.equalDisks)
         case .commitIgnoresHealth: drills(.sickPartitions)
         case .batchesNeverDeferred, .deferredBatchNotStored, .barrierIgnored, .replayIgnoresDeferred:

@@ -11,7 +11,7 @@ struct TransactionDrill {
             outcomeBudgets
         case lostReleases, interruptedStreaks
         case unequalDisks, equalDisks, movedPromises, olderOwners
-        case absentReplicas, oldPromises
+        case absentReplicas, oldPromises, frozenPublishers, latePublishes
     }
 
     let kind: Kind
@@ -57,6 +57,8 @@ struct TransactionDrill {
         case .olderOwners: addOlderOwner()
         case .absentReplicas: deleteTopicWithoutReplica()
         case .oldPromises: collectStoredPromise()
+        case .frozenPublishers: publishAfterTrim(isFrozen: true)
+        case .latePublishes: publishAfterTrim(isFrozen: false)
         }
     }
 
