@@ -162,7 +162,7 @@ struct RegisterReplica {
         if context.ring?.next != nil, context.stamp() < context.promises.floor.time {
             return (recovering(&context), nil)
         }
-        if context.ring?.next != nil, context.needsUpgradeToCopy(peer) {
+        if context.ring?.next != nil, transfer.beganWithUnstoredPromises, context.needsUpgradeToCopy(peer) {
             let detail = "\(context.name(of: peer)) cannot copy the promises of this ring: upgrade it"
             context.note(.warning, detail)
             return (.error(ErrorMessage(code: .notReady, detail: detail)), nil)
