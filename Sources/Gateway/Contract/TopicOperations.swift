@@ -24,7 +24,7 @@ extension Schema {
 
     fileprivate static let topic = object([
         .required("name", .text), .required("id", .text), .required("configuration", .object(settings)),
-        .required("bytes", .count),
+        .required("bytes", .count.orNull),
         .required(
             "partitions",
             .list(
