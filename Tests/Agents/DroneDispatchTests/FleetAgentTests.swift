@@ -184,6 +184,20 @@ struct FleetAgentTests {
         await work.value
     }
 
+    @Test func aSimulatorWhoseRenewalsComeLateFliesOn() async throws {
+        let cluster = MemoryCluster()
+        let simulator = simulator(cluster, "sim-1", drones: 5)
+        let work = Task { await simulator.run() }
+        #expect(await eventually { simulator.dronesFlown == 5 })
+        cluster.setFault { _ in .fails(.unreachable("test")) }
+        #expect(await eventually { simulator.dronesFlown == 0 })
+        cluster.setFault(nil)
+        #expect(await eventually { simulator.dronesFlown == 5 })
+        work.cancel()
+        await work.value
+        #expect(cluster.keys(prefix: "\u{0}lock/").isEmpty)
+    }
+
     @Test func twoDispatchersThatBothBelieveToLeadDoNoHarm() async throws {
         let cluster = MemoryCluster()
         let gateway = store(cluster, "gateway")

@@ -319,15 +319,16 @@ package final class DroneSimulator<Cluster: ApplicationCluster>: Service {
                 let held = leases.withLock { $0[slot] }
                 switch (held, wanted.contains(slot)) {
                 case (.some(let lease), true):
-                    // It may have run out, and been dropped, while this was asked: then the slot is gained again.
+                    // A lease that has run out here gains its slot again.
                     if hold(try await holder.renew(lease), slot) { gained.insert(slot) }
-                case (.some(let lease), false):
-                    hold(nil, slot)
-                    await holder.release(lease)
+                    if leases.withLock({ $0[slot] == nil }) { fallthrough }
                 case (nil, true):
                     if hold(try await holder.acquire(FleetNames.simulatorLock(slot: slot)), slot) {
                         gained.insert(slot)
                     }
+                case (.some(let lease), false):
+                    hold(nil, slot)
+                    await holder.release(lease)
                 case (nil, false):
                     break
                 }
@@ -343,7 +344,7 @@ package final class DroneSimulator<Cluster: ApplicationCluster>: Service {
     @discardableResult
     private func hold(_ lease: HeldLease?, _ slot: Int) -> Bool {
         leases.withLock { leases in
-            let wasHeld = leases[slot] != nil
+            let wasHeld = state.withLock { $0?.owns(slot: slot) ?? false }
             leases[slot] = lease
             guard wasHeld != (lease != nil) else { return false }
             state.withLock { state in if wasHeld { state?.disown(slot: slot) } else { state?.own(slot: slot) } }
@@ -351,13 +352,15 @@ package final class DroneSimulator<Cluster: ApplicationCluster>: Service {
         }
     }
 
-    /// Stops flying what another process may fly by now.
+    /// Stops flying what another process may fly by now. The tokens stay, because the cluster may still hold the locks under them.
     private func dropExpiredShares() {
         let expired = leases.withLock { leases in
-            let gone = leases.filter { !holder.isValid($0.value) }.map(\.key).sorted()
-            for slot in gone { leases[slot] = nil }
-            if !gone.isEmpty { state.withLock { state in for slot in gone { state?.disown(slot: slot) } } }
-            return gone
+            let invalid = leases.filter { !holder.isValid($0.value) }.map(\.key)
+            return state.withLock { state in
+                let gone = invalid.filter { state?.owns(slot: $0) == true }
+                for slot in gone { state?.disown(slot: slot) }
+                return gone
+            }
         }
         guard !expired.isEmpty else { return }
         logger.warning("leases ran out", metadata: ["shares": "\(expired.count)"])

@@ -91,6 +91,9 @@ package struct SimulatorState: Sendable {
         ownedSlots[FleetShare.slot(of: droneID, slots: slotCount)]
     }
 
+    /// Whether this process flies the drones of a slot.
+    func owns(slot: Int) -> Bool { ownedSlots[slot] }
+
     /// Takes in the present city. If it has changed, every flight is planned again.
     package mutating func change(city: City) {
         guard city != self.city else { return }
