@@ -38,12 +38,10 @@ func withGateway(
         accounts: seeds == nil ? nobody : nil, monotonicMs: { 0 })
     let running = Task {
         defer { port.finish() }
-        try await withThrowingTaskGroup(of: Void.self) { group in
-            group.addTask { try await client.run() }
-            group.addTask { try await server.run() }
-            // The client's stub may return at once; the server decides how long this lasts.
-            while !group.isEmpty { try await group.next() }
-        }
+        // As in the program, the client outlives the server: a write that it abandoned would have an unknown outcome.
+        let connected = Task { try await client.run() }
+        defer { connected.cancel() }
+        try await server.run()
     }
     defer { running.cancel() }
     var iterator = ports.makeAsyncIterator()
