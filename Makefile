@@ -40,9 +40,10 @@ CONFIGURATION := $(if $(filter 1,$(OPTIMISED)),release,debug)
 # has archives only.
 STATIC := $(CURDIR)/.build/static-libraries
 CXX_HEADERS := $(shell realpath -m .build)/cxx-headers
-# The compilers spend a tenth of their time in the C library's allocator, so they get jemalloc, with huge pages.
-SWIFT_BUILD := env LD_PRELOAD=$$(compgen -G /usr/lib/$$(uname -m)-linux-gnu/libjemalloc.so.2) \
-  MALLOC_CONF=thp:always,metadata_thp:always,dirty_decay_ms:-1 swift build
+# The compilers and the simulator spend a tenth of their time in the C library's allocator, so they get jemalloc, with huge pages.
+WITH_JEMALLOC := env LD_PRELOAD=$$(compgen -G /usr/lib/$$(uname -m)-linux-gnu/libjemalloc.so.2) \
+  MALLOC_CONF=thp:always,metadata_thp:always,dirty_decay_ms:-1
+SWIFT_BUILD := $(WITH_JEMALLOC) swift build
 # Line tables serve backtraces and profiles, and compile faster than full debug information.
 COMPILE := $(SWIFT_BUILD) -c release -Xswiftc -gline-tables-only -Xcc -gline-tables-only
 # build-in FOLDER: an optimised build of the whole program.
@@ -100,7 +101,7 @@ run-tests = $(if $(1),@Tests/run Tests/run-shards .build/$(CONFIGURATION)/stormo
   --skip $(LONG_SUITES) --computing $(DECISIONS) $(if $(filter ProcessTests%,$(1)),--lanes 1))
 
 # This build keeps the checks of exclusive access, and can break rules.
-SIMULATOR := .build/mutants/release/stormo-sim
+SIMULATOR := $(WITH_JEMALLOC) .build/mutants/release/stormo-sim
 MUTANTS := $(SIMULATOR) mutants
 RECORDED := Tests/Simulation/SimulationTests/Fixtures/mutants.csv
 

@@ -288,10 +288,9 @@ package final class VirtualCluster {
             return false
         }
         nowMs = max(nowMs, next)
-        for (index, virtual) in virtualNodes.enumerated() where virtual.pausedUntilMs <= nowMs {
-            let arrivals = virtual.arrivals
-            virtual.arrivals = []
-            for arrival in arrivals { arrive(index, arrival) }
+        for (index, virtual) in virtualNodes.enumerated() where !virtual.arrivals.isEmpty {
+            guard virtual.pausedUntilMs <= nowMs else { continue }
+            for arrival in exchange(&virtual.arrivals, with: []) { arrive(index, arrival) }
         }
         while let event = queue.pop(dueBy: nowMs) { perform(event) }
         for (index, virtual) in virtualNodes.enumerated() where virtual.pausedUntilMs <= nowMs {

@@ -33,7 +33,7 @@ final class RecoveryRun {
             step()
         }
         finish()
-        return RunResult(failures: failures, digest: XXH64.hash(Array("\(site.cluster.answers)".utf8)), trace: trace)
+        return RunResult(failures: failures, digest: site.cluster.answersDigest, trace: trace)
     }
 
     private func fail(_ check: String, _ detail: String) { failures.append(Failure(check: check, detail: detail)) }

@@ -39,7 +39,7 @@ final class RetryRun {
         (timers, requests) = ([], [:])
         let failures =
             puts.failures + publishes.failures(given: scene.log()?.records ?? []) + changes.failures + locks.failures
-        return RunResult(failures: failures, digest: XXH64.hash(Array("\(cluster.answers)".utf8)), trace: cluster.trace)
+        return RunResult(failures: failures, digest: cluster.answersDigest, trace: cluster.trace)
     }
 
     func pick(_ range: ClosedRange<UInt64>) -> UInt64 { dice.pick(range) }

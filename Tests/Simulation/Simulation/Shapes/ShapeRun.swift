@@ -33,7 +33,7 @@ final class ShapeRun {
             // Without a comparison in between, the next change meets a partition that is still moving.
             if stepsLeft == 0 || dice.chance(0.5) { compareWithNewCluster() }
         }
-        return RunResult(failures: failures, digest: XXH64.hash(Array("\(site.cluster.answers)".utf8)), trace: trace)
+        return RunResult(failures: failures, digest: site.cluster.answersDigest, trace: trace)
     }
 
     private func require(_ condition: Bool, check: String = "liveness", _ detail: String) {

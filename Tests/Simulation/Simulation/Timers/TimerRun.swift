@@ -54,7 +54,7 @@ final class TimerRun {
 
     func run() -> RunResult {
         do { try play() } catch { failures.append(Failure(check: "encoding", detail: "\(error)")) }
-        let digest = XXH64.hash(Array("\(cluster.answers)".utf8))
+        let digest = cluster.answersDigest
         return RunResult(failures: failures, digest: digest, trace: cluster.trace)
     }
 
