@@ -23,10 +23,12 @@ extension Simulator {
 
     /// With nobody asking for anything any more, all operations end.
     func comeToRest() {
-        let isIdle = cluster.run(forMs: scenario.limits.operationTimeoutMs + 1_000) {
-            cluster.virtualNodes.allSatisfy { $0.node?.isBusy == false }
+        func isIdle() -> Bool { cluster.virtualNodes.allSatisfy { $0.node?.isBusy == false } }
+        // A node that has lost its database starts operations of its own until it has every key again.
+        cluster.run(forMs: recoveryMsMax) { !cluster.virtualNodes.contains(where: \.store.hasLostState) || isIdle() }
+        if !cluster.run(forMs: scenario.limits.operationTimeoutMs + 1_000, until: isIdle) {
+            fail("liveness", "operations are still in flight long after the last one was answered")
         }
-        if !isIdle { fail("liveness", "operations are still in flight long after the last one was answered") }
     }
 
     /// Does an operation until it succeeds; it must, in the end.

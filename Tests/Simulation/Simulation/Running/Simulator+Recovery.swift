@@ -4,13 +4,15 @@ import Wire
 /// With all faults over, the cluster becomes whole by itself: one ring at rest, every key at each of its replicas alike and
 /// nowhere else, nothing left to deliver, to repair or to learn again.
 extension Simulator {
-    func recoverAll() {
+    /// What is held up longest: a comparison that waits for trees, and the delivery of hints that rests.
+    var recoveryMsMax: UInt64 {
         let limits = scenario.limits
-        let beganMs = cluster.nowMs
-        // What is held up longest: a comparison that waits for trees, and the delivery of hints that rests.
-        let withinMs =
-            20_000 + 4 * limits.treeTimeoutMs + 4 * limits.repair.hintRetryPauseMs + 2
+        return 20_000 + 4 * limits.treeTimeoutMs + 4 * limits.repair.hintRetryPauseMs + 2
             * limits.replica.recoveryRetryPauseMaxMs
+    }
+
+    func recoverAll() {
+        let (beganMs, withinMs) = (cluster.nowMs, recoveryMsMax)
         var nextRepairMs = cluster.nowMs
         while let problem = unrecovered() {
             guard cluster.nowMs < beganMs + withinMs else {
