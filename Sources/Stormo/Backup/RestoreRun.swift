@@ -39,7 +39,10 @@ struct RestoreRun: Sendable {
             try await log.appendRecords(to: try await log.create())
         }
         let delays = try SavedDelays(in: entry, for: client)
-        for part in entry.manifest.keys { try await restore(try entry.keys(part).flatMap(delays.restored)) }
+        let times = SavedTimes(in: entry.manifest, for: client)
+        for part in entry.manifest.keys {
+            try await restore(try entry.keys(part).map(times.withQueueTimes).flatMap(delays.restored))
+        }
         let firstOffsets = entry.manifest.topics.map { ($0.name, $0.partitions.map(\.firstOffset)) }
         try await QueueBackup.attachRestoredQueues(in: client, firstOffsets: Dictionary(firstOffsets) { $1 })
         for position in entry.manifest.positions {

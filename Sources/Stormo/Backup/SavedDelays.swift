@@ -15,7 +15,7 @@ struct SavedDelays: Sendable {
         let times = SavedTimes(in: entry.manifest, for: client)
         let (savedLeadMs, presentLeadMs) = (times.saved.leadMs, times.present.leadMs)
         leadMs = times.delayLeadMs
-        shiftMs = leadMs - presentLeadMs
+        shiftMs = times.shiftMs
         guard savedLeadMs != 0 || presentLeadMs != 0 else { return }
         for part in entry.manifest.keys {
             for item in try entry.keys(part) where item.key.starts(with: TimerKey.recordPrefix) {

@@ -1,3 +1,4 @@
+import QueueCore
 import StormoClient
 import Wire
 
@@ -15,6 +16,16 @@ struct SavedTimes: Sendable {
 
     /// The lead that turns the saved end of a delay into a time of day.
     var delayLeadMs: Int64 { isOwn ? present.leadMs : saved.leadMs }
+
+    /// What is subtracted from the saved end of a delay or a lease.
+    var shiftMs: Int64 { delayLeadMs - present.leadMs }
+
+    /// A saved key of a queue with this cluster's deadlines. Any other key stays as it is.
+    func withQueueTimes(_ item: KeyPart.Item) -> KeyPart.Item {
+        guard shiftMs != 0 else { return item }
+        let (key, value) = QueueTimes.shifted(Key(item.key), item.value, byMs: shiftMs)
+        return KeyPart.Item(key: key.bytes, value: value, expiryMs: item.expiryMs)
+    }
 
     /// This cluster's time for a saved append time. Another cluster's keeps its time of day. Zero stays.
     func rebased(_ savedMs: UInt64) -> UInt64 {

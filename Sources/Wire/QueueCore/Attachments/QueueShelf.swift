@@ -9,7 +9,7 @@ package struct QueueShelf: Hashable, Sendable {
         /// The messages of the other entries, and when the first and the last of them are due.
         var messages: UInt64
         var dueMs: UInt64
-        let lastDueMs: UInt64
+        var lastDueMs: UInt64
         /// None of those entries has a lower offset. It is 0 unless the queue owns its topic.
         var firstOffset: Offset = 0
         /// The log was cut here since the shelf was written. Entries from there on count as lost when they are due.
@@ -31,6 +31,13 @@ package struct QueueShelf: Hashable, Sendable {
             entries.append(entry)
         }
         entries.sort { ($0.dueMs, $0.offset) < ($1.dueMs, $1.offset) }
+    }
+
+    /// Subtracts from the due times. The order stays, because a state counts the entries that have returned.
+    func shifted(byMs shiftMs: Int64) -> QueueShelf {
+        var shelf = self
+        shelf.entries = entries.map { $0.shifted(byMs: shiftMs) }
+        return shelf
     }
 
     func reference(id: UInt64) -> Reference {
