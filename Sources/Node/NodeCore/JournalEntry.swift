@@ -113,12 +113,10 @@ package struct RecoveredLog: Hashable, Sendable {
     package var bytes: UInt64
     /// When its last batch was appended by the primary, in milliseconds since 1970; 0 when it never had one.
     package var appendedMs: UInt64
-    /// The last batches of each producer.
-    package var producers: ProducerTable
 
     package init(
         partition: PartitionID, facts: LogFacts, endOffset: Offset, epochs: [EpochStart], bytes: UInt64,
-        appendedMs: UInt64, producers: ProducerTable
+        appendedMs: UInt64
     ) {
         self.partition = partition
         self.facts = facts
@@ -126,6 +124,5 @@ package struct RecoveredLog: Hashable, Sendable {
         self.epochs = epochs
         self.bytes = bytes
         self.appendedMs = appendedMs
-        self.producers = producers
     }
 }

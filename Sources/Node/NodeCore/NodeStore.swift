@@ -72,6 +72,12 @@ package protocol NodeStore: AnyObject {
     /// All logs as found at start.
     func recoveredLogs() -> [RecoveredLog]
 
+    /// The producers of a log, as of the last entry. Reads no disk. A caller that keeps the table makes the next append copy it.
+    func producers(of partition: PartitionID) -> ProducerTable
+
+    /// Replaces that table by an aged one. This is not journalled, so a restart may find the entries again.
+    func setProducers(_ table: ProducerTable, of partition: PartitionID)
+
     /// Applies a change and says its number.
     func apply(_ entry: JournalEntry) -> JournalSequence
 

@@ -19,6 +19,7 @@ extension NodeConfiguration {
         core.memory.scanBytesMax = sixteenth
         core.memory.valueBytesMax = 2 * sixteenth
         core.memory.watchBytesMax = sixteenth
+        core.memory.producerBytesMax = 2 * sixteenth
         unreadBytesMax = sixteenth
     }
 }

@@ -104,6 +104,16 @@ package final class StorageEngine: NodeStore {
     /// See `NodeStore`.
     package func recoveredLogs() -> [RecoveredLog] { recovered }
 
+    /// See `NodeStore`.
+    package func producers(of partition: PartitionID) -> ProducerTable {
+        logs.logs[partition]?.producers ?? ProducerTable()
+    }
+
+    /// See `NodeStore`.
+    package func setProducers(_ table: ProducerTable, of partition: PartitionID) {
+        logs.setProducers(table, of: partition, in: &logLane.active)
+    }
+
     /// The last entry that was applied.
     package var latest: JournalSequence { JournalSequence(sequence) }
 

@@ -186,7 +186,7 @@ private struct Recovery {
             recovered.append(
                 RecoveredLog(
                     partition: partition, facts: log.facts, endOffset: log.endOffset, epochs: log.epochs, bytes: bytes,
-                    appendedMs: log.appendedMs, producers: log.producers))
+                    appendedMs: log.appendedMs))
         }
         return recovered
     }

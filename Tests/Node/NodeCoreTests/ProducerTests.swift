@@ -31,9 +31,11 @@ import Wire
 
     @Test func cuttingTakesPositionsAway() {
         var table = ProducerTable([position(5, 0, at: 0), position(5, 1, at: 1), position(6, 0, at: 2)])
-        #expect(table.truncate(to: 1) == [6])
+        #expect(table.emptied(byCutAt: 1) == [6])
+        table.truncate(to: 1)
         #expect(table.all == [position(5, 0, at: 0)])
-        #expect(table.truncate(to: 0) == [5])
+        #expect(table.emptied(byCutAt: 0) == [5])
+        table.truncate(to: 0)
         #expect(table.isEmpty)
     }
 

@@ -65,7 +65,7 @@ import Wire
 
     @Test func cuttingForgetsTheEpochsBehind() throws {
         var log = try log()
-        _ = log.truncate(to: 4, bytes: 0)
+        log.truncate(to: 4, bytes: 0)
         #expect(log.end == 4)
         #expect(log.epochs == [EpochStart(epoch: 1, start: 0)])
         log.append(try batch(4, 5))
@@ -76,9 +76,9 @@ import Wire
     @Test func whatIsCutBelowTheHighWatermarkIsNoMoreAcknowledged() throws {
         var log = try log()
         log.facts.highWatermark = 5
-        _ = log.truncate(to: 6, bytes: 0)
+        log.truncate(to: 6, bytes: 0)
         #expect(log.facts.highWatermark == 5)
-        _ = log.truncate(to: 2, bytes: 0)
+        log.truncate(to: 2, bytes: 0)
         #expect(log.facts.highWatermark == 2)
         log.append(try batch(2, 5, count: 4))
         #expect(log.facts.highWatermark == 2)

@@ -117,7 +117,9 @@ import Wire
         scene.cluster.restart(away)
         #expect(
             scene.cluster.run(forMs: 10_000) { log(away)?.facts.firstOffset == 2 }, "\(scene.cluster.notes.suffix(8))")
-        #expect(scene.cluster.run(forMs: 1_000) { log(away)?.producers.all.map(\.producerID) == [7, 8] })
+        let store = scene.cluster.stores[away]
+        #expect(
+            scene.cluster.run(forMs: 1_000) { store.producers(of: scene.partition).all.map(\.producerID) == [7, 8] })
     }
 
     /// A replica that was away while everything that it had went past its time begins where the others are.
@@ -138,7 +140,7 @@ import Wire
             }, "\(scene.cluster.notes.suffix(8))")
         // It knows the producers whose batches it never had.
         let log = scene.cluster.stores[away].recoveredLogs().first
-        #expect(log?.producers.all.map(\.producerID) == [7, 7, 8])
+        #expect(scene.cluster.stores[away].producers(of: scene.partition).all.map(\.producerID) == [7, 7, 8])
         #expect(log?.facts.firstOffset == 2)
     }
 

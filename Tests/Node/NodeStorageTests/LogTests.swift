@@ -50,7 +50,7 @@ import Wire
                 == RecoveredLog(
                     partition: partition, facts: facts(), endOffset: 600,
                     epochs: [EpochStart(epoch: 1, start: 0), EpochStart(epoch: 2, start: 300)],
-                    bytes: UInt64(all.reduce(0) { $0 + $1.encodedCount }), appendedMs: 0, producers: ProducerTable()))
+                    bytes: UInt64(all.reduce(0) { $0 + $1.encodedCount }), appendedMs: 0))
         try again.engine.close()
     }
 
@@ -93,8 +93,7 @@ import Wire
         #expect(
             recovered(test)
                 == RecoveredLog(
-                    partition: partition, facts: facts(), endOffset: 0, epochs: [], bytes: 0, appendedMs: 0,
-                    producers: ProducerTable()))
+                    partition: partition, facts: facts(), endOffset: 0, epochs: [], bytes: 0, appendedMs: 0))
         try test.engine.close()
     }
 
@@ -162,16 +161,29 @@ import Wire
         for _ in 0..<2 {
             let copy = try directory.copy()
             let again = try TestEngine(copy)
-            #expect(recovered(again)?.producers == expected)
+            #expect(again.engine.producers(of: partition) == expected)
             #expect(recovered(again)?.appendedMs == 3_900)
             try again.engine.close()
             test.drain()
         }
         test.apply(.truncate(partition, from: 200))
-        _ = expected.truncate(to: 200)
+        expected.truncate(to: 200)
         try test.engine.close()
         let again = try TestEngine(directory)
-        #expect(recovered(again)?.producers == expected)
+        #expect(again.engine.producers(of: partition) == expected)
+        try again.engine.close()
+    }
+
+    @Test func anAgedTableOfProducersIsStoredByTheNextFlush() throws {
+        let (test, _, directory) = try timed()
+        test.drain()
+        let mark = ProducerPosition(producerID: .max, sequence: 0, count: 0, baseOffset: 0, appendedMs: 77)
+        test.engine.setProducers(ProducerTable([mark]), of: partition)
+        test.drain()
+        try test.engine.close()
+        let again = try TestEngine(directory)
+        let table = again.engine.producers(of: partition)
+        #expect(table.count == 0 && table.evictedMs == 77)
         try again.engine.close()
     }
 

@@ -28,4 +28,25 @@ import Wire
         #expect(try store.records(partition).count == 1)
         await cluster.stop()
     }
+
+    @Test(arguments: [true, false], [true, false])
+    func `a late retry searches a short log only if its producer may be evicted`(isEvicted: Bool, isTrimmed: Bool)
+        async throws
+    {
+        let batch = try RecordBatch(records: [Record(key: nil, value: [1], timestampMs: 1)], producerID: 7)
+        let first: Offset = isTrimmed ? 1 : 0
+        var search = BatchSearch(for: 7, in: PartitionID(topic: TopicID(1), index: 0), sinceMs: 1_000)
+        do throws(ClientError) {
+            let found = try await search.run(nowMs: 60_000) { request throws(ClientError) in
+                guard request.type == .offsetRequest else {
+                    return .fetched(Fetched(epoch: 1, highWatermark: 1, firstOffset: 0, batches: [batch]))
+                }
+                return .offsetAnswer(
+                    OffsetAnswer(
+                        epoch: 1, offset: first, highWatermark: 1, firstOffset: first,
+                        appendedMs: isEvicted ? 1_000 : 999))
+            }
+            #expect(found == (isEvicted ? batch : nil))
+        } catch { #expect(isEvicted && isTrimmed && error.isOutcomeUnknown) }
+    }
 }

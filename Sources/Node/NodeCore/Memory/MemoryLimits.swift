@@ -11,6 +11,10 @@ extension CoreLimits {
         package var valueBytesMax = 128 << 20
         /// Bytes of the values that all watches keep. Beyond it the largest watch drops its oldest ones.
         package var watchBytesMax = 64 << 20
+        /// Bytes of the producer tables of all logs. Beyond it the largest tables lose their oldest producers.
+        package var producerBytesMax = 128 << 20
+        /// An unused entry of the core's caches ends within two such periods, in milliseconds.
+        package var cachePeriodMs: UInt64 = 600_000
         /// Values and answers up to this size, in bytes, are bounded by their number instead.
         package static let smallBytesMax = 4 << 10
 

@@ -57,7 +57,7 @@ extension PartitionReplicas {
             var forgottenMs: UInt64?
             if ask.query == LostPublish.forgottenQuery {
                 forgottenMs = partition.log?.forgottenMs(
-                    idleSinceMs: context.wallMs - min(context.wallMs, limits.producerAgeMaxMs))
+                    of: context.store.producers(of: partition.id), idleSinceMs: context.producersIdleSinceMs)
             } else if search != .holding(end) {
                 guard context.isLoaded(.find(search, partition.id, limit: end), orPark: .offset(ask, channel, request))
                 else { return }

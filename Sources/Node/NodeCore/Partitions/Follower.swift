@@ -50,7 +50,7 @@ extension PartitionReplicas {
             if !Mutation.epochNotDurable.isOn || isNew { saveFacts(of: partition, context) }
             if Mutation.truncatesByWatermark.isOn, let log = partition.log, log.facts.highWatermark < log.end {
                 let offset = log.facts.highWatermark
-                if readsToCut(partition, at: offset).allSatisfy(context.store.isInMemory) {
+                if readsToCut(partition, at: offset, context).allSatisfy(context.store.isInMemory) {
                     cut(partition, at: offset, for: append, &context)
                 }
             }
@@ -104,7 +104,7 @@ extension PartitionReplicas {
         if let truncateTo {
             guard !refuseIfBelowCommitted(truncateTo, append, partition, &context),
                 context.areLoaded(
-                    readsToCut(partition, at: truncateTo), orPark: .message(.append(append), from: node))
+                    readsToCut(partition, at: truncateTo, context), orPark: .message(.append(append), from: node))
             else { return }
             cut(partition, at: truncateTo, for: append, &context)
         }
@@ -166,7 +166,7 @@ extension PartitionReplicas {
         // one's and was never committed, and what stands behind it neither. Nothing is cut after a failed read.
         let cutAt = start(ofBatchAt: first, in: partition, &context).flatMap { $0 < first ? $0 : nil }
         if let cutAt {
-            let reads = [search, size(below: first), size(below: cutAt)] + readsToCut(partition, at: cutAt)
+            let reads = [search, size(below: first), size(below: cutAt)] + readsToCut(partition, at: cutAt, context)
             guard context.areLoaded(reads, orPark: step) else { return false }
         }
         let dropped = bytes(of: id, from: log.facts.firstOffset, limit: cutAt ?? first, &context)
@@ -177,10 +177,11 @@ extension PartitionReplicas {
     }
 
     /// What `cut` reads.
-    private func readsToCut(_ partition: Partition, at offset: Offset) -> [StoreRead] {
-        guard var log = partition.log else { return [] }
+    private func readsToCut(_ partition: Partition, at offset: Offset, _ context: NodeContext) -> [StoreRead] {
+        guard let log = partition.log else { return [] }
         let bytes = StoreRead.bytes(partition.id, from: offset, limit: log.end)
-        return [bytes] + log.truncate(to: offset, bytes: 0).map { .find(.lastOf($0), partition.id, limit: offset) }
+        let doubtful = context.store.producers(of: partition.id).emptied(byCutAt: offset)
+        return [bytes] + doubtful.map { .find(.lastOf($0), partition.id, limit: offset) }
     }
 
     /// Cuts what this log has and the primary's has not.
@@ -195,7 +196,8 @@ extension PartitionReplicas {
             "\(context.identity.name) cuts partition \(label(id)) from offset \(offset) to \(end): epoch \(append.epoch) has other records there"
         )
         let cut = bytes(of: id, from: offset, limit: end, &context)
-        let doubtful = partition.log?.truncate(to: offset, bytes: cut) ?? []
+        let doubtful = context.store.producers(of: id).emptied(byCutAt: offset)
+        partition.log?.truncate(to: offset, bytes: cut)
         partition.generation += 1
         partition.repair?.forgetDamage(in: offset..<Offset.max)
         if offset < partition.clean.end { partition.clean = CleanPart() }
@@ -218,7 +220,6 @@ extension PartitionReplicas {
     /// Takes in positions of producers that no batch of the log reports.
     private mutating func take(_ positions: [ProducerPosition], _ partition: Partition, _ context: NodeContext) {
         guard !positions.isEmpty else { return }
-        for position in positions { partition.log?.producers.add(position) }
         partition.lastChange = context.store.apply(.producers(partition.id, positions))
     }
 

@@ -89,21 +89,21 @@ extension PartitionReplicas {
         let append = Append(
             partition: partition.id, epoch: primary.epoch, previousEnd: previousEnd,
             previousEpoch: log.epoch(endingAt: previousEnd) ?? 0, highWatermark: primary.highWatermark,
-            firstOffset: first, producers: positions(log, batches, previousEnd, primary.followers[index]),
+            firstOffset: first,
+            producers: needsProducers(log, batches, previousEnd, primary.followers[index])
+                ? context.store.producers(of: partition.id).last(below: previousEnd) : [],
             batches: batches)
         context.send(.append(append), to: primary.followers[index].node)
         primary.followers[index].recordSent(append, nowMs: context.nowMs)
     }
 
-    /// What the batches themselves do not say about producers: what retention has taken, to whom begins at the first offset.
+    /// Whether a follower begins at the first offset, and so needs the producers of the batches that retention has deleted.
     /// Also when there are no batches: a follower may delete, as the primary did, what it never had.
-    private func positions(
+    private func needsProducers(
         _ log: ReplicaLog, _ batches: [RecordBatch], _ previousEnd: Offset, _ follower: FollowerProgress
-    ) -> [ProducerPosition] {
+    ) -> Bool {
         let first = log.facts.firstOffset
-        guard !log.producers.isEmpty, previousEnd == first, first > 0, !batches.isEmpty || follower.acknowledged < first
-        else { return [] }
-        return log.producers.last(below: previousEnd)
+        return previousEnd == first && first > 0 && (!batches.isEmpty || follower.acknowledged < first)
     }
 
     /// A follower has answered.

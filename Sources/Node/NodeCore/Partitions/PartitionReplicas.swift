@@ -19,6 +19,7 @@ struct PartitionReplicas {
     var compactor: LogCompactor
     var pacer: PublishPacer
     var repairs = BatchRepairs()
+    private var producerAgeing: ProducerAgeing
     var elections = OperatorElections()
     /// What operators will hear of.
     var news = PartitionNews()
@@ -30,6 +31,7 @@ struct PartitionReplicas {
         catchUp = CatchUpThrottle(bytesPerSecond: limits.catchUpBytesPerSecond)
         compactor = LogCompactor(bytesPerSecond: limits.compactionBytesPerSecond)
         pacer = PublishPacer(limits: context.limits)
+        producerAgeing = ProducerAgeing(context)
         for recovered in context.store.recoveredLogs() {
             let partition = Partition(id: recovered.partition)
             partition.log = ReplicaLog(recovered)
@@ -146,6 +148,7 @@ struct PartitionReplicas {
         while let (level, text) = news.next(nowMs: context.nowMs) { context.note(level, text) }
         tickCompaction(&context)
         tickRepairs(&context)
+        producerAgeing.tick(partitions, &context)
     }
 
     /// Ends the rests of these partitions, so that the next ticks visit them.
@@ -255,7 +258,8 @@ struct PartitionReplicas {
 
     /// When the next tick is due, by the monotonic clock; 0 while a log is compacted or repaired, or publishes are paced.
     var nextTickMs: UInt64 {
-        compactor.isIdle && repairs.isIdle && pacer.isIdle && turns.waitingCount == 0 ? visits.dueMs : 0
+        compactor.isIdle && repairs.isIdle && pacer.isIdle && producerAgeing.isIdle && turns.waitingCount == 0
+            ? visits.dueMs : 0
     }
 
     var hasPacedPublishes: Bool { !pacer.isIdle }
@@ -287,6 +291,6 @@ struct PartitionReplicas {
             Statistic.logsInConflict.item(inConflict),
             Statistic.recordsDamaged.item(damagedRecords),
             Statistic.logsDamaged.item(damaged),
-        ] + pacer.gauges
+        ] + pacer.gauges + producerAgeing.statistics
     }
 }

@@ -47,20 +47,20 @@ extension PartitionReplicas {
         var wait = WaitingProduce(
             base: end, end: end + Offset(request.batch.count), channel: channel, request: id,
             untilMs: publish.arrivedMs + context.limits.operationTimeoutMs)
-        switch partition.log?.producers.verdict(on: request.batch) {
-        case .duplicate(let base, _)? where base < partition.log?.facts.firstOffset ?? 0:
+        switch context.store.producers(of: partition.id).verdict(on: request.batch) {
+        case .duplicate(let base, _) where base < partition.log?.facts.firstOffset ?? 0:
             // It may have been another leadership's and never kept: below the first offset nothing is known any more.
             return context.refuse(
                 channel, id, .outcomeUnknown,
                 "retention has deleted offset \(base) of partition \(label(partition.id)): it is unknown whether this batch of producer \(request.batch.producerID) was written there"
             )
-        case .duplicate(let base, let end)?:
+        case .duplicate(let base, let end):
             counters.duplicatesAnswered += 1
             (wait.base, wait.end) = (base, end)
             return acknowledge(wait, primary, &context)
         // Its predecessor may be waiting. The pacer queues this one after it, and the sequence is checked then.
-        case .outOfOrder? where admission == nil && pacer.hasWaiting(for: partition.id): break
-        case .outOfOrder(let expected)? where !Mutation.sequenceGapsTaken.isOn:
+        case .outOfOrder where admission == nil && pacer.hasWaiting(for: partition.id): break
+        case .outOfOrder(let expected) where !Mutation.sequenceGapsTaken.isOn:
             counters.sequenceGaps += 1
             return context.refuse(
                 channel, id, .sequenceGap,

@@ -15,8 +15,6 @@ package struct ReplicaLog: Hashable, Sendable {
     package private(set) var bytes: UInt64
     /// When the last batch was appended by its primary, in milliseconds since 1970; 0 for an empty log.
     package private(set) var appendedMs: UInt64
-    /// The last batches of each producer.
-    package var producers: ProducerTable
 
     /// An empty log.
     package init(facts: LogFacts) {
@@ -25,7 +23,6 @@ package struct ReplicaLog: Hashable, Sendable {
         epochs = []
         bytes = 0
         appendedMs = 0
-        producers = ProducerTable()
     }
 
     /// A log found at start.
@@ -35,7 +32,6 @@ package struct ReplicaLog: Hashable, Sendable {
         epochs = recovered.epochs
         bytes = recovered.bytes
         appendedMs = recovered.appendedMs
-        producers = recovered.producers
     }
 
     /// Whether there is nothing in it, and never was.
@@ -53,7 +49,7 @@ package struct ReplicaLog: Hashable, Sendable {
     }
 
     /// No batch that was appended after this time can be missing from `producers`.
-    func forgottenMs(idleSinceMs: UInt64) -> UInt64 {
+    func forgottenMs(of producers: ProducerTable, idleSinceMs: UInt64) -> UInt64 {
         // An empty log that was recovered or copied does not know the time of its last batch.
         max(producers.displacedMs, appendedMs > 0 ? min(appendedMs, idleSinceMs) : idleSinceMs)
     }
@@ -96,7 +92,6 @@ package struct ReplicaLog: Hashable, Sendable {
         end = batch.endOffset
         bytes += UInt64(batch.encodedCount)
         appendedMs = max(appendedMs, batch.appendedMs)
-        producers.append(batch)
     }
 
     /// Compaction has taken bytes out of its batches; less than 0 when what is left takes more room.
@@ -104,16 +99,14 @@ package struct ReplicaLog: Hashable, Sendable {
         bytes = UInt64(clamping: Int64(clamping: bytes) - Int64(saved))
     }
 
-    /// Cuts everything from an offset on: so many bytes of batches. Returns producers of which nothing is remembered any
-    /// more, though there may be earlier batches of theirs.
-    package mutating func truncate(to offset: Offset, bytes cut: UInt64) -> [UInt64] {
+    /// Cuts everything from an offset on: so many bytes of batches.
+    package mutating func truncate(to offset: Offset, bytes cut: UInt64) {
         precondition(offset <= end, "cut at \(offset) beyond the end \(end)")
         end = offset
         // Only an unclean election makes it go back: what was acknowledged there is no more.
         facts.highWatermark = min(facts.highWatermark, offset)
         bytes -= min(bytes, cut)
         while let last = epochs.last, last.start >= offset { epochs.removeLast() }
-        return Mutation.producerTableNotCut.isOn ? [] : producers.truncate(to: offset)
     }
 
     /// Retention has passed everything below an offset: so many bytes of batches.

@@ -158,8 +158,6 @@ extension PartitionReplicas {
         wake(.one(id))
         counters.recordsRetired += first - facts.firstOffset
         partition.trimmed(to: first, bytes: dropped)
-        partition.log?.producers.forget(
-            idleSince: context.wallMs - min(context.wallMs, limits.producerAgeMaxMs))
         guard let trimmed = partition.log?.facts else { return }
         holdLog(partition.id, end: 0, until: context.store.apply(.log(partition.id, trimmed)), &context)
     }

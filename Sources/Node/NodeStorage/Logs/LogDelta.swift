@@ -51,7 +51,7 @@ struct LogDelta: Sendable {
 }
 
 /// A log without its batches, as SQLite keeps it.
-struct LogSummary: Hashable, Sendable {
+struct LogSummary: Equatable, Sendable {
     /// Its facts.
     var facts: LogFacts
     /// The offset behind its last batch.

@@ -197,6 +197,14 @@ struct LogTable {
         }
     }
 
+    /// Replaces a log's producers. The next flush stores them, and a table that has halved brings that flush forward.
+    mutating func setProducers(_ table: ProducerTable, of partition: PartitionID, in memtable: inout LogMemtable) {
+        guard let count = logs[partition]?.producers.count else { return }
+        logs[partition]?.producers = table
+        if 2 * table.count < count { memtable.hasDeletions = true }
+        if memtable.logs[partition] == nil { memtable.logs[partition] = LogDelta() }
+    }
+
     /// Completes a memtable that is about to be handed on: the state of each log that it touches.
     func summarize(_ memtable: inout LogMemtable) {
         for partition in memtable.logs.keys { memtable.logs[partition]?.summary = logs[partition]?.summary }
@@ -276,7 +284,7 @@ extension LogState {
         while let last = epochs.last, last.start >= from { epochs.removeLast() }
         endOffset = min(endOffset, from)
         // Earlier batches of producers that are emptied come as an entry of their own.
-        _ = producers.truncate(to: from)
+        producers.truncate(to: from)
     }
 
     fileprivate mutating func set(_ facts: LogFacts) {

@@ -18,22 +18,38 @@ struct BatchSearch {
         (self.producerID, self.partition, self.sinceMs) = (producerID, partition, sinceMs)
     }
 
-    /// Returns the producer's batch, or nil if it is missing or so recent that the primary recognises it.
-    mutating func run(asking primary: (Message) async throws(ClientError) -> Message) async throws(ClientError)
-        -> RecordBatch?
+    /// Returns the producer's batch, or nil if it is missing or so recent that the primary recognises it. The outcome is unknown if it may
+    /// have left both the log and the primary's memory.
+    mutating func run(nowMs: UInt64, asking primary: (Message) async throws(ClientError) -> Message)
+        async throws(ClientError) -> RecordBatch?
     {
-        let request = OffsetRequest(partition: partition, query: .time(sinceMs))
-        guard case .offsetAnswer(let log) = try await primary(.offsetRequest(request)) else {
-            throw Router.unexpectedAnswer
+        let log = try await find(.time(sinceMs), asking: primary)
+        var forgottenMs: UInt64 = 0
+        if nowMs >= sinceMs + LostPublish.producerKeptMsMin {
+            forgottenMs = try await find(LostPublish.forgottenQuery, asking: primary).appendedMs
         }
+        let forgottenEnd = forgottenMs >= sinceMs ? log.highWatermark : 0
         searchedTo = max(searchedTo, log.offset)
         var end = log.highWatermark
-        while searchedTo + Self.harmlessRecordsMax <= end {
+        while searchedTo < min(forgottenEnd, end) || searchedTo + Self.harmlessRecordsMax <= end {
             let fetch = Fetch(partition: partition, offset: searchedTo, bytesMax: Self.fetchBytes, waitMs: 0)
             guard case .fetched(let page) = try await primary(.fetch(fetch)) else { throw Router.unexpectedAnswer }
             if let batch = page.batches.first(where: { $0.producerID == producerID }) { return batch }
             (searchedTo, end) = (page.batches.last?.endOffset ?? max(searchedTo, page.firstOffset), page.highWatermark)
         }
+        guard !LostPublish.mayBeForgotten(sinceMs: sinceMs, in: log, forgottenMs: forgottenMs) else {
+            throw .outcomeUnknown("retention may have removed the records of the first attempt")
+        }
         return nil
+    }
+
+    private func find(_ query: OffsetQuery, asking primary: (Message) async throws(ClientError) -> Message)
+        async throws(ClientError) -> OffsetAnswer
+    {
+        let request = OffsetRequest(partition: partition, query: query)
+        guard case .offsetAnswer(let answer) = try await primary(.offsetRequest(request)) else {
+            throw Router.unexpectedAnswer
+        }
+        return answer
     }
 }

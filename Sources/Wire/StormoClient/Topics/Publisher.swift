@@ -454,7 +454,8 @@ final class Publisher: Sendable {
         while true {
             do throws(ClientError) {
                 if doubt != nil || firstSentMs != nil {
-                    let found = try await search?.run { [pause] question throws(ClientError) in
+                    let nowMs = engine.clock.now().milliseconds
+                    let found = try await search?.run(nowMs: nowMs) { [pause] question throws(ClientError) in
                         guard NIODeadline.now() < deadline else {
                             throw .outcomeUnknown("partition \(partition.index) could not be searched in time")
                         }

@@ -52,6 +52,9 @@ package struct LostPublish: Sendable {
         }
     }
 
+    /// No node announces the eviction of a producer sooner after its last batch, in milliseconds.
+    package static let producerKeptMsMin: UInt64 = 10_000
+
     /// Asks a primary for the time up to which it may have forgotten producers. The response has it as `appendedMs`.
     package static let forgottenQuery = OffsetQuery.time(.max)
 

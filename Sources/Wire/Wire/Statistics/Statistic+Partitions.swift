@@ -55,12 +55,17 @@ extension Statistic {
         "partitions_waiting", "Partitions that wait for their turn at an election, a heartbeat or a change of replicas."
     )
 
+    package static let memoryProducersBytes = Statistic(
+        "memory_producers_bytes", "Size of the tables by which partitions recognise repeated batches.")
+    package static let producersEvicted = Statistic(
+        "producers_evicted_total", "Producers forgotten early because their tables exceeded their share of memory.")
+
     static let ofPartitions = [
         batchesAppended, recordsAppended, batchesReplicated, batchesRefused, logTruncations, fetches, electionsWon,
         uncleanElections, resignations, inSyncChanges, partitionsLed, partitionsUnderReplicated, logsDamaged,
         logsDamagedTotal, recordsDamaged, batchesRepaired, logsReplaced, logsDropped, replicasRecopied, publishesPaced,
         publishesWaitingBytes, publishesSlowed, recordsRetired, recordsCompacted, bytesCompacted, compactionPasses,
         compactionsFailed, deletionMarkersPurged, publishDuplicates, publishSequenceGaps, catchUpsThrottled,
-        partitionTargetsSet, partitionsWaiting,
+        partitionTargetsSet, partitionsWaiting, memoryProducersBytes, producersEvicted,
     ]
 }

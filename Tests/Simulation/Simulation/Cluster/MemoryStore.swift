@@ -43,7 +43,7 @@ package final class MemoryStore: NodeStore {
                 }
             case .truncate(let id, let from):
                 logs[id]?.batches.removeAll { $0.endOffset > from }
-                _ = logs[id]?.producers.truncate(to: from)
+                logs[id]?.producers.truncate(to: from)
             case .log(let id, let facts):
                 logs[id, default: Log(facts: facts)].facts = facts
                 logs[id]?.batches.removeAll { $0.endOffset <= facts.firstOffset }
@@ -339,6 +339,16 @@ package final class MemoryStore: NodeStore {
     /// What is remembered of a log beside its batches.
     func logFacts(_ partition: PartitionID) -> LogFacts? { live.logs[partition]?.facts }
 
+    /// See `NodeStore`.
+    package func producers(of partition: PartitionID) -> ProducerTable {
+        live.logs[partition]?.producers ?? ProducerTable()
+    }
+
+    /// See `NodeStore`. A crash always brings the entries back.
+    package func setProducers(_ table: ProducerTable, of partition: PartitionID) {
+        live.logs[partition]?.producers = table
+    }
+
     /// All logs as a start finds them.
     package func recoveredLogs() -> [RecoveredLog] {
         live.logs.keys.sorted().compactMap { id in
@@ -351,7 +361,7 @@ package final class MemoryStore: NodeStore {
                 partition: id, facts: log.facts, endOffset: log.batches.last?.endOffset ?? log.facts.firstOffset,
                 epochs: epochs,
                 bytes: log.batches.reduce(0) { $0 + UInt64($1.encodedCount) },
-                appendedMs: log.batches.last?.appendedMs ?? 0, producers: log.producers)
+                appendedMs: log.batches.last?.appendedMs ?? 0)
         }
     }
 }
