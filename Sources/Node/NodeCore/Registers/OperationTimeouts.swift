@@ -5,6 +5,9 @@ extension RegisterCoordinator {
     /// Ends what is past its time, and goes on with what waited for a moment.
     mutating func tickOperations(_ context: inout NodeContext) {
         refuseOverdueScans(&context)
+        promisedPaths.dropUnused(context)
+        collisions.dropIfOver(nowMs: context.nowMs)
+        guard operations.count > 0 else { return }
         for slot in operations.indices {
             guard let operation = operations.operation(at: slot) else { continue }
             if context.nowMs >= operation.deadlineMs {

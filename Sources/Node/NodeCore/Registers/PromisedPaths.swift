@@ -56,6 +56,7 @@ package struct PromisedPaths {
     private var newer: [Key: Path] = [:]
     private var older: [Key: Path] = [:]
     private var newerBytes = 0
+    private var period = CachePeriod()
 
     /// None yet.
     package init() {}
@@ -65,15 +66,15 @@ package struct PromisedPaths {
     ///   - max: paths that are remembered at a time, at most.
     ///   - bytesMax: about what they may take in memory, in bytes.
     package mutating func remember(_ key: Key, _ path: Path, max: Int, bytesMax: Int) {
-        if newer.count >= max / 2 || newerBytes >= bytesMax / 2 {
-            older = newer
-            newer = [:]
-            newerBytes = 0
-        }
+        if newer.count >= max / 2 || newerBytes >= bytesMax / 2 { dropOlder() }
         if !older.isEmpty { older[key] = nil }
         newerBytes += Self.bytes(key, path)
         if let replaced = newer.updateValue(path, forKey: key) { newerBytes -= Self.bytes(key, replaced) }
     }
+
+    mutating func dropUnused(_ context: NodeContext) { if period.hasEnded(context) { dropOlder() } }
+
+    private mutating func dropOlder() { (older, newer, newerBytes) = (newer, [:], 0) }
 
     /// Gives a path out; it is good for one operation, once.
     package mutating func take(_ key: Key) -> Path? {
@@ -110,6 +111,7 @@ package struct PromisedPaths {
 /// Keys on which proposers have collided lately.
 struct Collisions {
     private var untilMs: [Key: UInt64] = [:]
+    private var lastMs: UInt64 = 0
 
     private static let keysMax = 4_096
     private static let durationMs: UInt64 = 1_000
@@ -118,6 +120,11 @@ struct Collisions {
     mutating func note(_ key: Key, nowMs: UInt64) {
         if untilMs.count >= Self.keysMax { untilMs = untilMs.filter { $0.value > nowMs } }
         if untilMs.count < Self.keysMax { untilMs[key] = nowMs + Self.durationMs }
+        lastMs = nowMs
+    }
+
+    mutating func dropIfOver(nowMs: UInt64) {
+        if !untilMs.isEmpty, nowMs >= lastMs + Self.durationMs { untilMs = [:] }
     }
 
     /// Whether one was within the last second.

@@ -4,6 +4,7 @@ import Wire
 /// durable.
 struct RegisterReplica {
     let limits: CoreLimits.Replica
+    private var promisePeriod = CachePeriod()
     var counters = CoreCounters.Replica()
     /// Who hears of changed keys.
     var subscriptions = Subscriptions()
@@ -283,6 +284,9 @@ extension RegisterReplica {
         if context.store.readOnlyReason == nil {
             coordination.reset()
             transactions.reset()
+        }
+        if promisePeriod.hasEnded(context) {
+            context.promises.rotate(keptMs: context.limits.operationTimeoutMs, nowMs: context.nowMs)
         }
         tickTransfer(&context)
         tickSubscriptions(&context)

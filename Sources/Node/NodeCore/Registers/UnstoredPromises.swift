@@ -47,17 +47,23 @@ package struct UnstoredPromises {
         _ ballot: Ballot, for key: Key, countMax: Int, keptMs: UInt64, nowMs: UInt64, store: any NodeStore
     ) -> JournalSequence? {
         guard !isStopping, countMax > 0 else { return nil }
-        if newer.count >= countMax / 2 {
-            // A floor above the ballots of running operations would make all of them begin again.
-            guard older.isEmpty || nowMs >= rotatedMs + keptMs else { return nil }
-            if !Mutation.evictedPromiseForgotten.isOn { cover(older) }
-            older = exchange(&newer, with: [:])
-            rotatedMs = nowMs
-        }
+        guard newer.count < countMax / 2 || rotate(keptMs: keptMs, nowMs: nowMs) else { return nil }
         newer[key] = ballot
         if !older.isEmpty { older[key] = nil }
         if openedAt == nil { openedAt = save(isOpen: true, in: store) }
         return openedAt
+    }
+
+    /// Lets the floor take the place of the promises from before the last rotation.
+    /// Returns false if that one is more recent than `keptMs`.
+    @discardableResult
+    mutating func rotate(keptMs: UInt64, nowMs: UInt64) -> Bool {
+        // A floor above the ballots of running operations would make all of them begin again.
+        guard older.isEmpty || nowMs >= rotatedMs + keptMs else { return false }
+        if !Mutation.evictedPromiseForgotten.isOn { cover(older) }
+        older = exchange(&newer, with: [:])
+        rotatedMs = nowMs
+        return true
     }
 
     /// Drops a key's promise once a state with at least that promise is in the journal.

@@ -39,7 +39,9 @@ extension RegisterState {
     /// The state with a promise of at least `ballot`.
     @inline(__always)
     func promising(_ ballot: Ballot) -> RegisterState {
-        RegisterState(promised: max(promised, ballot), accepted: accepted)
+        var raised = self
+        raised.promise(atLeast: ballot)
+        return raised
     }
 
     /// Raises the promise in place, which spares a read the copy of its cell.

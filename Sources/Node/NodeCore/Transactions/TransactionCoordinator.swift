@@ -109,6 +109,7 @@ struct TransactionCoordinator {
 
     mutating func tick(_ context: inout NodeContext) {
         upgrade.tick(&context)
+        primaries.dropUnused(context)
         guard !isIdle else { return }
         send(streaks.expire(nowMs: context.nowMs), &context)
         sweep.tick(&context)
