@@ -159,6 +159,7 @@ local messages = {
     [69] = {number = 69, name = "replicaRead", answers = {"replicaState"}, fields = {{name = "key", type = "key"}, {name = "consistency", type = "consistency"}}},
     [70] = {number = 70, name = "replicaState", fields = {{name = "accepted", type = "acceptedCell", optional = true}, {name = "promised", type = "ballot"}}},
     [71] = {number = 71, name = "replicaScan", answers = {"replicaPage"}, fields = {{name = "prefix", type = "prefix"}, {name = "after", type = "prefix"}, {name = "limit", type = "u32", min = 1, max = 1000}, {name = "keys_only", type = "bool"}, {name = "descending", type = "bool"}}},
+    [88] = {number = 88, name = "liveScan", answers = {"replicaPage"}, fields = {{name = "prefix", type = "prefix"}, {name = "after", type = "prefix"}, {name = "limit", type = "u32", min = 1, max = 1000}, {name = "keys_only", type = "bool"}, {name = "descending", type = "bool"}, {name = "dead_before_ms", type = "clock"}}},
     [72] = {number = 72, name = "replicaPage", fields = {{name = "items", type = "keyAndAccepted", list = 1000}, {name = "has_more", type = "bool"}}},
     [73] = {number = 73, name = "subscribe", answers = {"subscribed"}, fields = {{name = "prefix", type = "prefix"}}},
     [74] = {number = 74, name = "subscribed", fields = {{name = "was_known", type = "bool"}}},

@@ -236,6 +236,7 @@ FRAMES = [
     ("refused", "refused", {"promised": LATER, "accepted_ballot": ZERO}, {"flags": 1, "request_id": 13}),
     ("replicaRead", "replicaRead", {"key": hexed("drone/7"), "consistency": 6}, {"request_id": 14}),
     ("replicaState", "replicaState", {"accepted": {"ballot": BALLOT, "cell": VALUE_CELL}, "promised": BALLOT}, {"flags": 1, "request_id": 14}),
+    ("liveScan", "liveScan", {"prefix": "", "after": hexed("a"), "limit": 1, "keys_only": True, "descending": False, "dead_before_ms": 5000}, {}),
     ("replicaScan", "replicaScan", {"prefix": "", "after": hexed("a"), "limit": 1, "keys_only": True, "descending": True}, {"request_id": 15}),
     ("replicaPage", "replicaPage", {"items": [
         {"key": "61", "accepted": {"ballot": LATER, "cell": {**TOMBSTONE, "base": None}}},

@@ -48,6 +48,9 @@ struct DurabilityGate {
     /// The last entry that a register of a page needs; nil when all are durable.
     func needed(for page: RegisterPage) -> JournalSequence? { page.items.compactMap { needed(for: $0.key) }.max() }
 
+    /// The last entry that any register needs; nil when all are durable.
+    var neededForAllKeys: JournalSequence? { writes.last?.sequence }
+
     /// No answer as a replica leaves before this entry is durable: all of them depend on it, as on the ring in force.
     mutating func holdAnswers(until sequence: JournalSequence) { answersNeed = sequence }
 

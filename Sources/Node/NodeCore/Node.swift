@@ -420,7 +420,7 @@ package struct Node {
                 versionBound: header.versionBound, &context)
         case .scanRequest(let scan):
             coordinator.start(.scan(scan), key: Key(scan.prefix), for: .client(channel, request), &context)
-        case .prepare, .accept, .replicaRead, .replicaScan, .rangeRequest, .subscribe:
+        case .prepare, .accept, .replicaRead, .replicaScan, .liveScan, .rangeRequest, .subscribe:
             replica.answer(message, header, of: peer, to: channel, &context)
         case .collect(let collect):
             findAwaitedTombstones(of: collect)

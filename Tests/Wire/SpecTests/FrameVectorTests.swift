@@ -114,6 +114,12 @@ struct FrameVector: Decodable {
             ("diskProbe", .diskProbe(DiskProbe(round: 7, isWithdrawn: true))),
             ("spaceReport", .spaceReport(SpaceReport(isReadOnly: true, outcomePercent: 90))),
             ("diskProbed", .diskProbed(DiskProbed(round: 7, syncMs: 2))),
+            (
+                "liveScan",
+                .liveScan(
+                    LiveScan(
+                        prefix: [], after: [0x61], limit: 1, keysOnly: true, isDescending: false, deadBeforeMs: 5_000))
+            ),
             ("diskReport", .diskReport(DiskReport(syncUs: 30_000, isTrailing: true))),
             ("clockRequest", .clockRequest),
             (

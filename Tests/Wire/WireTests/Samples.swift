@@ -114,6 +114,7 @@ enum Samples {
                     versions: [.init(key: key512, version: ballot)])),
             .deleteIncarnation(DeleteIncarnation(name: "t", id: TopicID(.max))),
             .spaceReport(SpaceReport(isReadOnly: true, outcomePercent: 90)),
+            .liveScan(LiveScan(prefix: [1], after: [], limit: 1, keysOnly: true, isDescending: false, deadBeforeMs: 5)),
             .diskReport(DiskReport(syncUs: 30_000, isTrailing: true)),
             .diskProbed(DiskProbed(round: 7, syncMs: 2)), .clockRequest, .confirmClocks, .timeRequest,
             .timeReading(

@@ -38,7 +38,19 @@ package struct RegisterQuery: Hashable, Sendable {
         case tokens(TokenRange, after: Key?)
     }
 
+    /// Lets a walk of keys leave out registers that are `isDead(beforeMs:)`. A page may still end with one, to show how far it reaches.
+    package struct Omission: Hashable, Sendable {
+        package let deadBeforeMs: UInt64
+        /// The page ends after about so many.
+        package let countMax: Int
+
+        package init(deadBeforeMs: UInt64, countMax: Int) {
+            (self.deadBeforeMs, self.countMax) = (deadBeforeMs, countMax)
+        }
+    }
+
     package var walk: Walk
+    package var omission: Omission?
     /// The most registers of the page.
     package var limit: Int
     /// About the most bytes of the page. The first register is included whatever its size.

@@ -210,8 +210,7 @@ final class Operation {
     var heldBytes = 0
     /// The state of a scan.
     var scanMerge: ScanMerge?
-    /// How far a scan has found nothing but deleted and expired keys, and how many keys it asks for next.
-    var skipped: (last: [UInt8], limit: UInt32)?
+    var scanProgress: ScanProgress?
     /// The answers that are collected.
     var answers: [Message?] = []
 
@@ -265,6 +264,15 @@ final class Operation {
     var listsTombstones: Bool {
         if case .watchPage = requester { return true }
         return false
+    }
+
+    /// The time from which a scan has to report deletions; nil if it has to report all.
+    var deletedSinceMs: UInt64? {
+        switch requester {
+        case .watchPage(.snapshot(_, let page)): page.isFirstScan ? page.from.time.milliseconds : nil
+        case .watchPage: nil
+        default: .max
+        }
     }
 
     /// Whether it only reads, so that others that read may run beside it.

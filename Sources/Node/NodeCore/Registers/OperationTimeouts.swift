@@ -22,6 +22,7 @@ extension RegisterCoordinator {
                 guard !context.store.acceptsDeletions, let reason = context.store.readOnlyReason else { continue }
                 finish(operation, .failed(.readOnly, "\(context.identity.name) takes no writes: \(reason)"), &context)
             case .fanningOut where context.callsSilentNode(operation): refuseUnreachable(operation, &context)
+            case .scanning where operation.scanProgress?.omitsDead == true: scanAdvanced(operation, &context)
             case .awaitingRelease(let untilMs): tickWaiter(operation, untilMs: untilMs, &context)
             case .reading where context.nowMs >= operation.roundStartedMs + limits.readHedgeMs:
                 hedge(operation, &context)
@@ -46,8 +47,8 @@ extension RegisterCoordinator {
         if case .awaitingLate = operation.phase {
             operation.answered |= operation.asked
             lateAnswered(operation, &context)
-        } else if let skipped = operation.skipped {
-            finish(operation, .scanned(ScanAnswer(items: [], resumeAfter: skipped.last)), &context)
+        } else if let answer = operation.scanProgress?.partialAnswer {
+            finish(operation, .scanned(answer), &context)
         } else if operation.versions.isEmpty, operation.hasMetIntent {
             giveUpWaiting(operation, &context)
         } else if operation.versions.isEmpty {

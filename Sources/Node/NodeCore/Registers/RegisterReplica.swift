@@ -78,6 +78,8 @@ struct RegisterReplica {
         switch message {
         case .replicaScan(let scan):
             return context.isLoaded(.registers(RegisterQuery(scan, context.limits)), orPark: step())
+        case .liveScan(let scan):
+            return context.isLoaded(.registers(RegisterQuery(scan, context.limits)), orPark: step())
         case .rangeRequest(let request): return context.isLoaded(.registers(RegisterQuery(request)), orPark: step())
         case .collect(let request): return context.areLoaded(request.items.map { .register($0.key) }, orPark: step())
         default: return true
@@ -114,17 +116,10 @@ struct RegisterReplica {
                 )
             case .replicaScan(let scan):
                 if let refusal = refusalIfRecovering(nil, &context) { return (refusal, nil) }
-                let page = try context.store.registers(RegisterQuery(scan, context.limits))
-                let judgesExpiry = !context.peers.isOlder(peer)
-                // The own coordinator takes the latest stamp for the time of this page.
-                _ = context.stamp()
-                let items = page.items.compactMap { item -> ReplicaPage.Item? in
-                    guard var accepted = item.state.accepted else { return nil }
-                    if judgesExpiry { accepted.cell = listedCell(accepted, promised: item.state.promised, context) }
-                    if scan.keysOnly, accepted.cell.content != .tombstone { accepted.cell.content = .value([]) }
-                    return ReplicaPage.Item(key: item.key, accepted: accepted)
-                }
-                return (.replicaPage(ReplicaPage(items: items, hasMore: page.hasMore)), context.gate.needed(for: page))
+                return try page(for: RegisterQuery(scan, context.limits), keysOnly: scan.keysOnly, of: peer, &context)
+            case .liveScan(let scan):
+                if let refusal = refusalIfRecovering(nil, &context) { return (refusal, nil) }
+                return try page(for: RegisterQuery(scan, context.limits), keysOnly: scan.keysOnly, of: peer, &context)
             case .rangeRequest(let request):
                 if let refusal = refusalIfRecovering(nil, &context) { return (refusal, nil) }
                 return try page(for: request, of: peer, &context)
@@ -153,6 +148,24 @@ struct RegisterReplica {
             return (decision.reply, needed)
         }
         return persist(decision, prepare.key, from: state, &context)
+    }
+
+    private func page(for query: RegisterQuery, keysOnly: Bool, of peer: NodeID, _ context: inout NodeContext)
+        throws(StoreError) -> (Message, JournalSequence?)
+    {
+        let page = try context.store.registers(query)
+        let judgesExpiry = !context.peers.isOlder(peer)
+        // The own coordinator takes the latest stamp for the time of this page.
+        _ = context.stamp()
+        let items = page.items.compactMap { item -> ReplicaPage.Item? in
+            guard var accepted = item.state.accepted else { return nil }
+            if judgesExpiry { accepted.cell = listedCell(accepted, promised: item.state.promised, context) }
+            if keysOnly, accepted.cell.content != .tombstone { accepted.cell.content = .value([]) }
+            return ReplicaPage.Item(key: item.key, accepted: accepted)
+        }
+        // A repair may just have written one of the omitted registers.
+        let needed = query.omission == nil ? context.gate.needed(for: page) : context.gate.neededForAllKeys
+        return (.replicaPage(ReplicaPage(items: items, hasMore: page.hasMore)), needed)
     }
 
     /// A page cannot list the unstored promises of absent keys. A new owner covers them by the time of the response instead, which
@@ -248,6 +261,13 @@ extension RegisterQuery {
         self.init(
             .keys(prefix: scan.prefix, after: scan.after, isDescending: scan.isDescending), limit: Int(scan.limit),
             bytesMax: limits.memory.pageBytes)
+    }
+
+    fileprivate init(_ scan: LiveScan, _ limits: CoreLimits) {
+        self.init(
+            .keys(prefix: scan.prefix, after: scan.after, isDescending: scan.isDescending), limit: Int(scan.limit),
+            bytesMax: limits.memory.pageBytes)
+        omission = Omission(deadBeforeMs: scan.deadBeforeMs, countMax: limits.replica.omittedRegistersMax)
     }
 
     fileprivate init(_ request: RangeRequest) {

@@ -26,6 +26,8 @@ extension CoreLimits {
         package var subscriptionsMax = 4_096
         /// Bytes by which the registers of locks, queues and groups may grow on a full disk: an eighth of the default reserve.
         package var fullDiskGrowthBytesMax = 2 << 20
+        /// The dead registers that one page omits. It bounds the time for which a page occupies a thread.
+        package var omittedRegistersMax = 32_768
 
         /// The defaults of the configuration reference.
         package init() {}

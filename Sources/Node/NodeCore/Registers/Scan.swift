@@ -18,26 +18,36 @@ struct ScanMerge {
 /// as of some moment within the scan, each of its own; a scan is no snapshot.
 extension RegisterCoordinator {
     mutating func scan(_ operation: Operation, _ context: inout NodeContext) {
-        guard case .scan(var request) = operation.goal else { return }
-        if let skipped = operation.skipped { (request.after, request.limit) = skipped }
+        guard case .scan(let request) = operation.goal else { return }
+        let progress =
+            operation.scanProgress ?? ScanProgress(request, deletedSinceMs: operation.deletedSinceMs, context)
+        operation.scanProgress = progress
         operation.scanMerge = ScanMerge(pages: Array(repeating: nil, count: operation.replicas.count))
         operation.phase = .scanning
-        ask(operation, .replicaScan(request), targets: .max, &context)
+        ask(operation, progress.message, targets: .max, &context)
         advanceIfSettled(operation, &context)
     }
 
     mutating func scanAdvanced(_ operation: Operation, _ context: inout NodeContext) {
-        guard let scanMerge = operation.scanMerge, !scanMerge.isMerged else { return }
+        guard let scanMerge = operation.scanMerge, !scanMerge.isMerged, let progress = operation.scanProgress else {
+            return
+        }
         var answered: UInt64 = 0
         for (index, page) in scanMerge.pages.enumerated() where page != nil { answered |= 1 << index }
-        if operation.replicaSet.isQuorum(answered) {
-            merge(operation, &context)
+        if progress.omitsDead, answered != operation.asked, !TransactionMutation.liveScanTrustsQuorum.isOn {
+            let isOverdue = context.nowMs >= operation.roundStartedMs + context.limits.operationTimeoutMs / 4
+            guard isOverdue || answered != operation.answered else { return }
+            progress.stopOmitting()
+            scan(operation, &context)
+        } else if operation.replicaSet.isQuorum(answered) {
+            let isRepeated = progress.beginOmitting(after: scanMerge.pages, of: operation.replicas, context)
+            if isRepeated { scan(operation, &context) } else { merge(operation, after: progress, &context) }
         } else if !operation.replicaSet.isQuorum(answered | operation.outstanding) {
             again(operation, .restart, &context)
         }
     }
 
-    private mutating func merge(_ operation: Operation, _ context: inout NodeContext) {
+    private mutating func merge(_ operation: Operation, after progress: ScanProgress, _ context: inout NodeContext) {
         guard let ring = context.ring, case .scan(let request) = operation.goal,
             var scanMerge = operation.scanMerge
         else {
@@ -58,7 +68,7 @@ extension RegisterCoordinator {
         var toRead: [(Key, Int, Consistency)] = []
         var last: Key?
         var isCut = false
-        var bytes = 0
+        var bytes = progress.bytes
         while true {
             var next: Key?
             for (index, page) in scanMerge.pages.enumerated() {
@@ -69,7 +79,7 @@ extension RegisterCoordinator {
             guard let key = next else { break }
             if let horizon, precedes(horizon, key) { break }
             // Pages of many members together may be more than a frame takes.
-            if scanMerge.items.count >= Int(request.limit) || bytes >= WireLimits.scanBytesMax {
+            if scanMerge.items.count >= progress.room || bytes >= WireLimits.scanBytesMax {
                 isCut = true
                 break
             }
@@ -156,14 +166,11 @@ extension RegisterCoordinator {
             return
         }
         let items = scanMerge.items.compactMap { item in item.cell.map { ScanItem(key: item.key, cell: $0) } }
-        // An empty page would only make the client ask again. The last quarter of the time is left for the final round.
-        guard items.isEmpty, let last = scanMerge.resumeAfter, case .scan(let request) = operation.goal,
-            context.nowMs + context.limits.operationTimeoutMs / 4 < operation.deadlineMs
-        else {
-            return finish(operation, .scanned(ScanAnswer(items: items, resumeAfter: scanMerge.resumeAfter)), &context)
-        }
-        let limit = min(4 * Int(operation.skipped?.limit ?? request.limit), WireLimits.scanItemsMax)
-        operation.skipped = (last, UInt32(limit))
-        scan(operation, &context)
+        // The last quarter of the time is left for the final round.
+        let answer = operation.scanProgress?.add(
+            items, resumeAfter: scanMerge.resumeAfter,
+            hasTime: context.nowMs + context.limits.operationTimeoutMs / 4 < operation.deadlineMs,
+            bytesMax: context.limits.memory.pageBytes / 4)
+        if let answer { finish(operation, .scanned(answer), &context) } else { scan(operation, &context) }
     }
 }

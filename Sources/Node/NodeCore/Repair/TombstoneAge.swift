@@ -1,4 +1,4 @@
-import Wire
+package import Wire
 
 /// When a deleted or expired cell is old enough to be forgotten.
 extension NodeContext {
@@ -24,16 +24,25 @@ extension NodeContext {
 
     /// Whether a register could be forgotten, as far as this replica knows.
     func isDroppable(_ state: RegisterState) -> Bool {
-        let now = ageClockMs
-        guard now > limits.graceMs, let accepted = state.accepted else { return false }
-        guard accepted.cell.intent == nil || TransactionMutation.collectorDropsIntent.isOn else { return false }
-        let before = now - limits.graceMs
-        guard accepted.ballot.time.milliseconds < before,
-            state.promised.time.milliseconds < before || Mutation.tombstoneWithFreshPromise.isOn
+        ageClockMs > limits.graceMs && state.isDead(beforeMs: ageClockMs - limits.graceMs)
+    }
+}
+
+extension RegisterState {
+    /// Whether its cell was deleted or has expired before a time, and no round has touched it since.
+    package func isDead(beforeMs: UInt64) -> Bool {
+        accepted?.isDead(beforeMs: beforeMs) == true
+            && (promised.time.milliseconds < beforeMs || Mutation.tombstoneWithFreshPromise.isOn)
+    }
+}
+
+extension AcceptedCell {
+    func isDead(beforeMs: UInt64) -> Bool {
+        guard ballot.time.milliseconds < beforeMs, cell.intent == nil || TransactionMutation.collectorDropsIntent.isOn
         else { return false }
-        return switch accepted.cell.content {
+        return switch cell.content {
         case .tombstone: true
-        case .value: accepted.cell.expiryMs.map { $0 < before } ?? false
+        case .value: cell.expiryMs.map { $0 < beforeMs } ?? false
         }
     }
 }

@@ -138,7 +138,7 @@ extension Message {
     /// Whether it must run in the epoch under which it was made.
     var isOfEpoch: Bool {
         switch self {
-        case .prepare, .accept, .replicaRead, .replicaScan, .rangeRequest, .treeRequest, .collect: true
+        case .prepare, .accept, .replicaRead, .replicaScan, .liveScan, .rangeRequest, .treeRequest, .collect: true
         default: false
         }
     }

@@ -36,6 +36,10 @@ final class Watch {
     /// Bytes of the values that it keeps.
     private(set) var valueBytes = 0
 
+    /// When the latest scans began whose clients knew no key. Any other scan lists every tombstone.
+    private(set) var firstScans: [HybridTime] = []
+    private static let firstScansMax = 64
+
     private var states: [Key: Reported] = [:]
     private var order: Deque<(at: HybridTime, key: Key)> = []
 
@@ -48,6 +52,8 @@ final class Watch {
 
     /// Whether a client waits for a response.
     var isInUse: Bool { !waiters.isEmpty || !starters.isEmpty || pagesInFlight > 0 }
+
+    func recordFirstScan(at time: HybridTime) { firstScans = firstScans.suffix(Self.firstScansMax - 1) + [time] }
 
     /// Whether a state of a key is kept.
     func holds(_ key: Key) -> Bool { states[key] != nil }

@@ -96,7 +96,10 @@ struct WatchHub {
         let scan = ScanRequest(
             prefix: request.prefix, after: from.after ?? [], limit: UInt32(WireLimits.scanItemsMax), keysOnly: false)
         watch.pagesInFlight += 1
-        let page = WatchPage.Snapshot(channel: channel, request: id, from: from, isReset: isReset)
+        if position == nil || isReset { watch.recordFirstScan(at: from.time) }
+        let page = WatchPage.Snapshot(
+            channel: channel, request: id, from: from, isReset: isReset,
+            isFirstScan: from.node == context.identity.id && watch.firstScans.contains(from.time))
         context.start(.scan(scan), key: Key(watch.prefix), for: .watchPage(.snapshot(watch.prefix, page)))
     }
 
@@ -340,6 +343,8 @@ enum WatchPage {
         /// The position that the page goes on from.
         let from: WatchPosition
         let isReset: Bool
+        /// Whether its client knew no key at the time of `from`, and so needs no earlier deletion.
+        let isFirstScan: Bool
     }
 
     case snapshot([UInt8], Snapshot)

@@ -25,7 +25,7 @@ enum RequestKind: String, CaseIterable {
         case .scanRequest: self = .scan
         case .produce: self = .publish
         case .transact: self = .txn
-        case .prepare, .accept, .replicaRead, .replicaScan: self = .replica
+        case .prepare, .accept, .replicaRead, .replicaScan, .liveScan: self = .replica
         default: return nil
         }
     }
@@ -58,6 +58,7 @@ enum RequestSubject {
         case .prepare(let request): self = .key(request.key)
         case .accept(let request): self = .key(request.key)
         case .scanRequest(let request), .replicaScan(let request): self = .prefix(request.prefix)
+        case .liveScan(let request): self = .prefix(request.prefix)
         case .produce(let request): self = .partition(request.partition)
         case .transact(let request): self = (request.writes.first?.key ?? request.reads.first).map(Self.key) ?? .nothing
         default: self = .nothing

@@ -18,6 +18,7 @@ struct FrameSubject {
         case .prepare(let request): key = request.key.bytes
         case .accept(let request): key = request.key.bytes
         case .scanRequest(let request), .replicaScan(let request): key = request.prefix
+        case .liveScan(let request): key = request.prefix
         case .watchRequest(let request): key = request.prefix
         case .subscribe(let request): key = request.prefix
         case .hold(let request): key = request.key.bytes

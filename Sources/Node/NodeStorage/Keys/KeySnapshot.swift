@@ -65,11 +65,15 @@ final class KeySnapshot: Sendable {
         let deadlineNs = query.readMsMax.map { StorageCounters.now() + $0 * 1_000_000 }
         let options = WalkOptions(skipsDamage: skipsDamage, isScrub: query.isScrub)
         var found = Rows()
-        var (listed, bytes) = (0, 0)
+        var (listed, bytes, omissionsLeft) = (0, 0, query.omission?.countMax ?? .max)
         for span in query.walk.spans {
             var cursor = try SnapshotCursor(self, span: span, legacy: legacy, options: options)
             defer { cursor.end() }
-            while let key = cursor.key {
+            while true {
+                if let beforeMs = query.omission?.deadBeforeMs {
+                    omissionsLeft -= try cursor.skipDead(beforeMs: beforeMs, countMax: omissionsLeft)
+                }
+                guard let key = cursor.key else { break }
                 let isLate = deadlineNs.map { StorageCounters.now() >= $0 } ?? false
                 if listed > query.limit || bytes > query.bytesMax || isLate, !found.rows.isEmpty {
                     found.hasMore = true
@@ -78,13 +82,14 @@ final class KeySnapshot: Sendable {
                 if !query.walk.hasPassed(key) {
                     let result = Result { () throws(StoreError) in try cursor.state(omitsValue: query.omitsValues) }
                     // A marker is returned only as the place at which a late walk goes on.
-                    if result != .success(.empty) || isLate {
+                    if result != .success(.empty) || isLate || omissionsLeft == 0 {
                         let state = (try? result.get()) ?? .empty
                         listed += query.walk.lists(state) ? 1 : 0
                         bytes += state.pageBytes(key: key)
                         found.rows.append(Rows.Row(key: key, state: result))
                     }
                 }
+                guard omissionsLeft > 0 else { return Rows(rows: found.rows, hasMore: true) }
                 try cursor.advance()
             }
         }

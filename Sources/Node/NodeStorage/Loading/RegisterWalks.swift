@@ -69,6 +69,9 @@ struct PageBuilder {
     private let query: RegisterQuery
     private let deadlineNs: UInt64?
     private var bytes = 0
+    private var omitted = 0
+    /// The last register of the walk so far, if the page omits it.
+    private var lastOmitted: Memtable.Entry?
     var page = RegisterPage(items: [], hasMore: false)
 
     init(_ query: RegisterQuery) {
@@ -93,12 +96,29 @@ struct PageBuilder {
                 try add(MergedRegisters(memtables: cursors, rows: rows, endsWithRows: isLast), of: walk)
             }
         }
+        if found.hasMore, !page.hasMore, let lastOmitted { end(with: lastOmitted) }
+    }
+
+    /// Lists a register that could be omitted, so that the next page begins after it.
+    private mutating func end(with entry: Memtable.Entry) {
+        if page.items.count < query.limit,
+            page.items.isEmpty || bytes + entry.state.pageBytes(key: entry.key) <= query.bytesMax
+        {
+            page.items.append(RegisterPage.Item(key: entry.key, state: entry.state))
+        }
+        page.hasMore = true
     }
 
     /// Adds the registers of a merge until it ends or the page is full, which sets `hasMore`.
     mutating func add<Walk>(_ merge: consuming MergedRegisters<Walk>, of walk: RegisterQuery.Walk) throws(StoreError) {
         while let entry = try merge.next() {
             guard walk.lists(entry.state), !walk.hasPassed(entry.key) else { continue }
+            if let omission = query.omission, entry.state.isDead(beforeMs: omission.deadBeforeMs) {
+                guard omitted < omission.countMax else { return end(with: entry) }
+                (omitted, lastOmitted) = (omitted + 1, entry)
+                continue
+            }
+            lastOmitted = nil
             bytes += entry.state.pageBytes(key: entry.key)
             let isFull = bytes > query.bytesMax || deadlineNs.map { StorageCounters.now() >= $0 } ?? false
             guard page.items.count < query.limit, page.items.isEmpty || !isFull else {

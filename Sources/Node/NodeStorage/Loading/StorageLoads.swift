@@ -59,7 +59,8 @@ extension StorageEngine {
             return loader.results.first { other, _ in
                 guard case .rows(let loaded, _) = other else { return false }
                 return loaded.walk == query.walk && loaded.omitsValues == query.omitsValues
-                    && loaded.isScrub == query.isScrub && continuation(of: other) == nil
+                    && loaded.isScrub == query.isScrub && loaded.omission == query.omission
+                    && continuation(of: other) == nil
             }?.value
         case .batches(let query):
             return loader.results[read] ?? loader.results.lazy.compactMap { Self.serve(query, from: $0, $1) }.first

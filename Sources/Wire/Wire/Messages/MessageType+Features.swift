@@ -15,7 +15,7 @@ extension MessageType {
         case .batchQuery, .batchCopies: .batchRepair
         case .spaceReport: .fourthRelease
         case .diskProbe, .diskProbed: .diskProbes
-        case .diskReport: .sixthRelease
+        case .diskReport, .liveScan: .sixthRelease
         case .featuresRequest, .featureReport: .featureReports
         case .clockRequest, .clockReading, .confirmClocks: .fourthRelease
         case .timeRequest, .timeReading: .fifthRelease

@@ -74,6 +74,7 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
     case replicaRead = 69
     case replicaState = 70
     case replicaScan = 71
+    case liveScan = 88
     case replicaPage = 72
     case subscribe = 73
     case subscribed = 74
@@ -172,8 +173,8 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
         case .gossip:
             1_048_576
         case .readRequest, .scanRequest, .held, .release, .createTopic, .describeTopics, .deleteTopic, .deleted,
-            .produced, .fetch, .alterTopic, .prepare, .promise, .refused, .replicaRead, .replicaScan, .appended,
-            .bootstrapVote, .extentsRequest, .extents:
+            .produced, .fetch, .alterTopic, .prepare, .promise, .refused, .replicaRead, .replicaScan, .liveScan,
+            .appended, .bootstrapVote, .extentsRequest, .extents:
             1_052_672
         case .clusterState, .stats, .peers, .featureReport, .pinned, .pinnedLog, .readAnswer, .writeRequest,
             .writeAnswer, .scanAnswer, .watchAnswer, .transact, .transacted, .publishTagged, .topics, .produce,
@@ -189,10 +190,11 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
     public var isBetweenNodes: Bool {
         switch self {
         // generated: partners
-        case .hold, .release, .publishTagged, .prepare, .accept, .replicaRead, .replicaScan, .subscribe,
-            .changedKeys, .append, .appended, .reconfigured, .logQuery, .logState, .batchQuery, .batchCopies,
-            .spaceReport, .bootstrapRequest, .bootstrapVote, .ringRequest, .ringState, .rangesTransferred,
-            .diskProbe, .diskProbed, .diskReport, .rangeRequest, .treeRequest, .collect, .marks:
+        case .hold, .release, .publishTagged, .prepare, .accept, .replicaRead, .replicaScan, .liveScan,
+            .subscribe, .changedKeys, .append, .appended, .reconfigured, .logQuery, .logState, .batchQuery,
+            .batchCopies, .spaceReport, .bootstrapRequest, .bootstrapVote, .ringRequest, .ringState,
+            .rangesTransferred, .diskProbe, .diskProbed, .diskReport, .rangeRequest, .treeRequest, .collect,
+            .marks:
             true
         default: false
         // end of generated

@@ -201,6 +201,7 @@ extension ProtocolTable {
         {"number":69,"name":"replicaRead","from":"coordinator","answers":["replicaState"],"between":"nodes","body":"keyed","fields":[{"name":"key","type":"key"},{"name":"consistency","type":"consistency"}]},
         {"number":70,"name":"replicaState","body":"full","fields":[{"name":"accepted","type":"acceptedCell","optional":true},{"name":"promised","type":"ballot"}]},
         {"number":71,"name":"replicaScan","from":"coordinator","answers":["replicaPage"],"between":"nodes","body":"keyed","fields":[{"name":"prefix","type":"prefix"},{"name":"after","type":"prefix"},{"name":"limit","type":"u32","min":1,"max":1000},{"name":"keys_only","type":"bool"},{"name":"descending","type":"bool"}]},
+        {"number":88,"name":"liveScan","from":"coordinator","answers":["replicaPage"],"between":"nodes","body":"keyed","fields":[{"name":"prefix","type":"prefix"},{"name":"after","type":"prefix"},{"name":"limit","type":"u32","min":1,"max":1000},{"name":"keys_only","type":"bool"},{"name":"descending","type":"bool"},{"name":"dead_before_ms","type":"clock"}]},
         {"number":72,"name":"replicaPage","body":"full","fields":[{"name":"items","type":"keyAndAccepted","list":1000},{"name":"has_more","type":"bool"}]},
         {"number":73,"name":"subscribe","from":"coordinator","answers":["subscribed"],"between":"nodes","body":"short","fields":[{"name":"prefix","type":"prefix"}]},
         {"number":74,"name":"subscribed","body":"small","fields":[{"name":"was_known","type":"bool"}]},

@@ -239,7 +239,14 @@ package final class MemoryStore: NodeStore {
     package func unpinRegisters(_ id: UInt64) { pins[id] = nil }
 
     private func page(_ query: RegisterQuery, limit: Int) throws(StoreError) -> RegisterPage {
-        let matching = keys(of: query.walk)
+        var (matching, limit) = (keys(of: query.walk), limit)
+        if let omission = query.omission {
+            let dead = matching.filter { live.registers[$0]?.isDead(beforeMs: omission.deadBeforeMs) == true }
+            try expectComplete(dead.prefix(omission.countMax))
+            matching.removeAll(where: Set(dead.prefix(omission.countMax)).contains)
+            let end = dead.dropFirst(omission.countMax).first.flatMap(matching.firstIndex)
+            if let end { limit = min(limit, end + 1) }
+        }
         try expectComplete(matching.prefix(limit))
         let items = matching.prefix(limit).compactMap { key -> RegisterPage.Item? in
             guard var state = live.registers[key] else { return nil }

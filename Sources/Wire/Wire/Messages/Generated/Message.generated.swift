@@ -123,6 +123,8 @@ public enum Message: Hashable, Sendable {
     indirect case replicaState(ReplicaState)
     /// Asks a replica for its own page of keys.
     indirect case replicaScan(ScanRequest)
+    /// A `replicaScan` whose page may omit registers that have been dead for long.
+    indirect case liveScan(LiveScan)
     /// A replica's own page of a scan, tombstones and expired cells included.
     indirect case replicaPage(ReplicaPage)
     /// Notifies a replica of an interest in a prefix, which lapses unless it is reported again.
@@ -310,6 +312,7 @@ public enum Message: Hashable, Sendable {
         case .replicaRead: .replicaRead
         case .replicaState: .replicaState
         case .replicaScan: .replicaScan
+        case .liveScan: .liveScan
         case .replicaPage: .replicaPage
         case .subscribe: .subscribe
         case .subscribed: .subscribed
@@ -434,6 +437,7 @@ public enum Message: Hashable, Sendable {
         case .replicaRead(let body): body.encode(into: &writer)
         case .replicaState(let body): body.encode(into: &writer)
         case .replicaScan(let body): body.encode(into: &writer)
+        case .liveScan(let body): body.encode(into: &writer)
         case .replicaPage(let body): body.encode(into: &writer)
         case .subscribe(let body): body.encode(into: &writer)
         case .subscribed(let body): body.encode(into: &writer)
@@ -558,6 +562,7 @@ public enum Message: Hashable, Sendable {
         case .replicaRead: self = .replicaRead(try ReadRequest(from: &reader))
         case .replicaState: self = .replicaState(try ReplicaState(from: &reader))
         case .replicaScan: self = .replicaScan(try ScanRequest(from: &reader))
+        case .liveScan: self = .liveScan(try LiveScan(from: &reader))
         case .replicaPage: self = .replicaPage(try ReplicaPage(from: &reader))
         case .subscribe: self = .subscribe(try Subscribe(from: &reader))
         case .subscribed: self = .subscribed(try Subscribed(from: &reader))

@@ -119,6 +119,47 @@ public struct RefusedReply: Hashable, Sendable {
     }
 }
 
+/// A `replicaScan` whose page may omit registers that have been dead for long. Needs the feature
+/// `sixthRelease`.
+public struct LiveScan: Hashable, Sendable {
+    public var prefix: [UInt8]
+    public var after: [UInt8]
+    public var limit: UInt32
+    public var keysOnly: Bool
+    public var isDescending: Bool
+    /// A deleted or expired register without an intent may be omitted if its ballots and its expiry are earlier.
+    public var deadBeforeMs: UInt64
+
+    public init(
+        prefix: [UInt8], after: [UInt8], limit: UInt32, keysOnly: Bool, isDescending: Bool, deadBeforeMs: UInt64
+    ) {
+        self.prefix = prefix
+        self.after = after
+        self.limit = limit
+        self.keysOnly = keysOnly
+        self.isDescending = isDescending
+        self.deadBeforeMs = deadBeforeMs
+    }
+
+    func encode(into writer: inout ByteWriter) {
+        writer.keyPrefix(prefix)
+        writer.keyPrefix(after)
+        writer.integer(limit)
+        writer.bool(keysOnly)
+        writer.bool(isDescending)
+        writer.integer(deadBeforeMs)
+    }
+
+    init(from reader: inout ByteReader) throws(WireError) {
+        prefix = try reader.keyPrefix("prefix")
+        after = try reader.keyPrefix("after")
+        limit = try reader.integer("limit", min: 1, max: 1_000)
+        keysOnly = try reader.bool("keys only")
+        isDescending = try reader.bool("descending")
+        deadBeforeMs = try reader.integer("dead before ms")
+    }
+}
+
 /// A replica's own page of a scan, tombstones and expired cells included.
 public struct ReplicaPage: Hashable, Sendable {
     public var items: [Item]

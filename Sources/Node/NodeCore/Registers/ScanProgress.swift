@@ -1,0 +1,78 @@
+import Wire
+
+/// What the rounds of one scan have found, and what the next round asks for (docs/internals/replication.md).
+///
+/// A scan that meets mostly dead keys lets the replicas omit them. Such a round needs the page of every member: a quorum cannot tell a
+/// deletion on a minority, which a later read may undo, from one that a majority holds.
+final class ScanProgress {
+    /// Fewer dead keys in a page do not pay for another round.
+    private static let deadKeysMin = 32
+
+    private let request: ScanRequest
+    /// Nil if the requester needs every tombstone, or a member has failed a round that omitted them.
+    private var deadBeforeMs: UInt64?
+    private(set) var omitsDead = false
+    private var items: [ScanItem] = []
+    private(set) var bytes = 0
+    /// Nil during the first page.
+    private var last: [UInt8]?
+    private var limit: UInt32
+
+    /// - Parameter deletedSinceMs: the requester needs the tombstones from this time on; nil for all of them.
+    init(_ request: ScanRequest, deletedSinceMs: UInt64?, _ context: NodeContext) {
+        (self.request, limit) = (request, request.limit)
+        // Replicas refuse older frames, so no round that found such a key alive can still change it.
+        let limits = context.limits
+        let settledMs = limits.operationAgeMaxMs + limits.operationTimeoutMs + 2 * limits.clockDriftMaxMs
+        deadBeforeMs = deletedSinceMs.map { min($0, context.wallMs).less(Int64(settledMs)) }
+    }
+
+    var message: Message {
+        var next = request
+        (next.after, next.limit) = (last ?? request.after, limit)
+        guard omitsDead, let deadBeforeMs else { return .replicaScan(next) }
+        return .liveScan(
+            LiveScan(
+                prefix: next.prefix, after: next.after, limit: next.limit, keysOnly: next.keysOnly,
+                isDescending: next.isDescending, deadBeforeMs: deadBeforeMs))
+    }
+
+    /// How many more items the response takes.
+    var room: Int { Int(request.limit) - items.count }
+
+    /// The response of a scan that runs out of time; nil if it has got nowhere.
+    var partialAnswer: ScanAnswer? { last.map { ScanAnswer(items: items, resumeAfter: $0) } }
+
+    /// Returns true if these pages are to be requested again without their dead keys.
+    func beginOmitting(after pages: [ReplicaPage?], of members: some Sequence<NodeID>, _ context: NodeContext)
+        -> Bool
+    {
+        guard !omitsDead, let deadBeforeMs else { return false }
+        let isMostlyDead = pages.contains { page in
+            guard let page, page.hasMore, page.items.count >= Self.deadKeysMin else { return false }
+            let dead = page.items.count { item in
+                item.accepted.isDead(beforeMs: deadBeforeMs) && item.accepted.cell.expiryMs ?? 0 < deadBeforeMs
+            }
+            return 4 * dead >= 3 * page.items.count
+        }
+        let peers = context.peers
+        omitsDead =
+            isMostlyDead
+            && members.allSatisfy { $0 == peers.own || peers.isAvailable($0) && peers.has(.sixthRelease, at: $0) }
+        return omitsDead
+    }
+
+    func stopOmitting() { (omitsDead, deadBeforeMs) = (false, nil) }
+
+    /// Adds the result of a round. Returns the response, or nil if another round follows.
+    func add(_ found: [ScanItem], resumeAfter: [UInt8]?, hasTime: Bool, bytesMax: Int) -> ScanAnswer? {
+        items = items.isEmpty ? found : items + found
+        if omitsDead { bytes += found.reduce(0) { $0 + $1.key.bytes.count + $1.cell.contentBytes } }
+        // An empty page would only make the client ask again, and a new request begins with a round that lists the dead keys.
+        guard resumeAfter != nil, hasTime, items.isEmpty || omitsDead && room > 0 && bytes < bytesMax else {
+            return ScanAnswer(items: items, resumeAfter: resumeAfter)
+        }
+        (last, limit) = (resumeAfter, min(4 * limit, UInt32(WireLimits.scanItemsMax)))
+        return nil
+    }
+}
