@@ -1,3 +1,4 @@
+import NodeCore
 import Wire
 import WireTransport
 
@@ -7,6 +8,25 @@ struct FeatureCensus {
     private static let clientsMax = 1_000
 
     private var members: [NodeID: FeatureReport.Process] = [:]
+
+    /// Begins with what the node's last run has stored.
+    init(ring: Ring?, store: some NodeStore) {
+        let stored = MemberFeatures(stored: store.fact(.memberFeatures)).features
+        for member in ring?.allMembers ?? [] {
+            members[member.id] = stored[member.id].map {
+                FeatureReport.Process(role: .node, id: member.id, name: member.name, host: "", features: $0.rawValue)
+            }
+        }
+    }
+
+    /// Stores the features of the ring's other members, if they have changed.
+    func save(ring: Ring?, own: NodeID, to store: some NodeStore) {
+        guard let others = ring?.allMembers.map(\.id).filter({ $0 != own }), store.acceptsDeletions else { return }
+        let fact = MemberFeatures.renewed(store.fact(.memberFeatures), members: others) { node in
+            members[node].map { ProtocolFeatures(rawValue: $0.features) }
+        }
+        if let fact { _ = store.apply(.fact(.memberFeatures, fact)) }
+    }
 
     /// Remembers the features of a member.
     mutating func record(_ connection: Connection) {

@@ -30,7 +30,8 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
     private(set) var unread: UnreadAnswers
     private(set) var clocks = PeerClocks()
     private var memberNews = MemberNews()
-    private(set) var census = FeatureCensus()
+    private(set) var census: FeatureCensus
+    private var departed = DepartedMembers()
     private var revoked: RevokedCertificates
     private var withdrawn = WithdrawnConnections()
     private var isDraining = false
@@ -83,6 +84,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
             time: NodeTime(wallMs: SystemClock.wallMs, monotonicMs: SystemClock.monotonicMs, standing: .awaited),
             randomSeed: random.next(), origin: configuration.origin)
         clock = NodeClock(of: core, storage: storage)
+        census = FeatureCensus(ring: core.ring, store: storage)
         swim = Swim(
             local: transport.identity, configuration: configuration.membership, seeds: configuration.seeds,
             knownPeers: knownPeers,
@@ -126,7 +128,10 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
             for line in storage.takeWarnings() { observer.note(.warning, "\(transport.identity.name) \(line)") }
             if let damage = storage.damage { onFailure?(.storage(.corrupt(damage))) }
             if let refusal = handshakes.fatalRefusal { onFailure?(.refused(refusal)) }
-            if withdrawn.isDue(nowMs: nowMs) { reviewCredentials(nowMs: nowMs) }
+            if withdrawn.isDue(nowMs: nowMs) {
+                reviewCredentials(nowMs: nowMs)
+                for node in departed.due(among: swim.members, ring: core.ring, nowMs: nowMs) { gossip(.forget(node)) }
+            }
         }
         planTick()
     }
@@ -324,6 +329,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
     private func join(_ ring: Ring) {
         hasRing = true
         clock.follow(ring)
+        census.save(ring: ring, own: transport.identity.id, to: storage)
         do throws(StorageOpenError) { try identity.join(ring.clusterID, in: directory) } catch {
             onFailure?(.storage(error))
         }
@@ -473,6 +479,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
     func connectionOpened(_ connection: Connection) {
         traffic.opened(connection)
         census.record(connection)
+        if connection.purpose == .bulk { census.save(ring: core.ring, own: transport.identity.id, to: storage) }
         tryLinks(to: connection.peer)
         if connection.purpose == .bulk { handle(.peerFeatures(connection.peer.id, connection.features)) }
         switch (connection.purpose, connection.isOutgoing) {

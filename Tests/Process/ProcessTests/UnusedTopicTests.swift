@@ -3,10 +3,26 @@ import Testing
 import Wire
 
 extension ProcessTests {
-    /// Topics that nobody has written to when a node is lost.
+    /// Topics and features that nobody has used when a node is lost.
     @Suite struct UnusedTopicTests {
         private static let topic = "unused"
         private static let partitions: UInt32 = 8
+
+        @Test func `the first owning queue and the first transaction need no absent node`() async throws {
+            try await TestCluster.with(nodes: 3) { cluster, client in
+                try await cluster.waitUntilReady(client)
+                try await cluster.expect("topic create t --partitions 1")
+                try await cluster.expectStatus(0, "3 of 3 nodes alive")
+                try await cluster.expect("topic publish t first")
+                for process in cluster.running { try await process.killNow() }
+                for index in 0..<2 { try cluster.start(index) }
+                try await eventually("both succeed", cluster.running) {
+                    _ = try await client.createQueue("q", topic: "q") { $0.ownsTopic = true }
+                    _ = try await client.transact(Transaction(writes: [.increment(Key("n"), by: 1)]))
+                    return true
+                }
+            }
+        }
 
         @Test func `partitions of a lost node take records at once, and move to its replacement`() async throws {
             try await TestCluster.with(NodePlace.loopback(4), initialMembers: 3, in: TestDirectory()) {

@@ -48,8 +48,10 @@ struct TransactionUpgrade {
     }
 
     private static func unprovenMembers(_ context: NodeContext) -> [String] {
-        (context.ring?.allMembers ?? [])
-            .filter { $0.id != context.identity.id && !context.peers.has(.transactions, at: $0.id) }.map(\.name)
+        let stored = MemberFeatures(stored: context.store.fact(.memberFeatures)).features
+        return (context.ring?.allMembers ?? [])
+            .filter { $0.id != context.identity.id && !context.peers.has(.transactions, at: $0.id) }
+            .filter { stored[$0.id] == nil || context.peers.lacks(.transactions, at: $0.id) }.map(\.name)
     }
 }
 
