@@ -72,6 +72,8 @@ package enum Mutation: String, CaseIterable, Sendable {
     case slewIsUnbounded, leapFollowedAtOnce, leapNeverFollowed, timeOfDayStaysAhead, leapStepsTime, startForgetsLead
     /// The nodes have one time, which never goes back.
     case nodesDriftApart, timeForgetsFloor
+    /// The time steps only before a node serves, and retention doubts the step.
+    case wokenNodeServes, lateFloorStepsTime, outageAgesAtOnce, withdrawnOutageAges
     /// A new owner takes its copy from replicas that do not know the joint epoch yet.
     case copyBeforeJointEpoch
     /// A new owner copies from one replica.
@@ -256,7 +258,8 @@ package enum Mutation: String, CaseIterable, Sendable {
     package static let ofClocks: [Mutation] = [
         .minorityMovesTime, .loneNodeSetsTime, .loneFloorMovesTime, .startIgnoresRunningNodes, .slewIsUnbounded,
         .leapFollowedAtOnce, .leapStepsTime, .startForgetsLead, .leapNeverFollowed, .timeOfDayStaysAhead,
-        .nodesDriftApart, .timeForgetsFloor,
+        .nodesDriftApart, .timeForgetsFloor, .wokenNodeServes, .lateFloorStepsTime, .outageAgesAtOnce,
+        .withdrawnOutageAges,
     ]
 
     #if MUTANTS

@@ -106,6 +106,7 @@ package struct Node {
         case .leaving:
             partitions.beginLeaving()
             context.promises.close(in: context.store)
+        case .recordAges(let ages): context.recordAges = ages
         case .tick: tick()
         }
         settle()

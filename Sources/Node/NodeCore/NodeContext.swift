@@ -18,6 +18,8 @@ struct NodeContext {
 
     /// The time of the input that is being handled.
     private(set) var time: NodeTime
+    private var hasKnownTime = false
+    var recordAges = RecordAges()
     /// The cluster's clock as this node has it.
     var clock: HybridClock
     /// Spreads the pauses of colliding proposers.
@@ -90,7 +92,8 @@ struct NodeContext {
 
     /// The next input comes at this time. Stamps from before the cluster's time was known are void: no ballot has used them.
     mutating func advance(to time: NodeTime) {
-        if !self.time.standing.isKnown { clock = HybridClock(driftMaxMs: limits.clockDriftMaxMs) }
+        hasKnownTime = hasKnownTime || self.time.standing.isKnown
+        if !hasKnownTime { clock = HybridClock(driftMaxMs: limits.clockDriftMaxMs) }
         self.time = time
     }
 

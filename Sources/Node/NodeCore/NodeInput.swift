@@ -5,14 +5,14 @@ package struct NodeTime: Sendable, Hashable {
     /// Whether the node may act on the time.
     package enum Standing: Sendable {
         case agreed
-        /// The time is agreed, but an earlier release let this node run ahead alone. It can give out no ballot.
+        /// The time is agreed, but an earlier run of this node has gone beyond it. It can give out no ballot.
         case behindOwnFloor
-        /// The node has just started, and has only its host's clock.
+        /// The node has just started or woken, and has only its host's clock.
         case awaited
-        /// The node has found neither a running node nor a majority since its start.
+        /// The node has found neither a running node nor a majority since then.
         case unavailable
 
-        /// Whether the time is the cluster's. That never changes back.
+        /// Whether the time is the cluster's. Only a suspension of the host changes that back.
         package var isKnown: Bool { self == .agreed || self == .behindOwnFloor }
     }
 
@@ -76,6 +76,8 @@ package enum NodeInput: Sendable {
     case durable(JournalSequence)
     /// The store serves the reads of a `NodeOutput.load` from memory, for as long as this input is handled.
     case loaded(LoadID)
+    /// The node's clock has begun or ceased to doubt a part of the cluster's time.
+    case recordAges(RecordAges)
     /// The node is about to stop: it gives its leaderships to others.
     case leaving
     /// Time has passed. Due every 10 ms, from `Node.nextTickMs` on.

@@ -17,12 +17,17 @@ struct NodeClock {
     private var sentMs: [ObjectIdentifier: UInt64] = [:]
     private var nextPollMs: UInt64 = 0
     private var nextReviewMs: UInt64 = 0
+    /// The millisecond in which the host was last found not to have slept.
+    private var awakeMs: UInt64 = 0
+    private var reportedAges = RecordAges()
+    private var mayAgesDiffer = true
 
     init(of core: borrowing Node, storage: StorageEngine) {
         agreed = AgreedTime(stored: storage.fact(.agreedTime))
         cluster = ClusterClock(
             of: core.identity.id, limits: core.limits, floorMs: max(core.earlierTimeMs, agreed.storedMs ?? 0),
-            isFloorAgreed: agreed.storedMs != nil, leads: agreed.leads, at: Self.host)
+            isFloorAgreed: agreed.storedMs != nil, leads: agreed.leads,
+            doubtedMs: DoubtedOutage.decode(storage.fact(.doubtedOutage)), at: Self.host)
         if let ring = core.ring { follow(ring) }
     }
 
@@ -38,23 +43,50 @@ struct NodeClock {
         return cluster.statistics + [roundTrip].compactMap(\.self)
     }
 
-    mutating func now() -> NodeTime { cluster.time(atMs: SystemClock.monotonicMs) }
+    /// A request can be the first thing that a woken node sees, so this looks for a suspension too.
+    mutating func now() -> NodeTime {
+        let nowMs = SystemClock.monotonicMs
+        if exchange(&awakeMs, with: nowMs) != nowMs, cluster.hasSlept(suspendedMs: SystemClock.suspendedMs) {
+            reviewCluster()
+        }
+        return cluster.time(atMs: nowMs)
+    }
+
+    /// Returns what the core has to know before it acts on the time. The outage is journalled before that step can raise the node's floor.
+    mutating func takeChangedAges(storingIn storage: StorageEngine) -> RecordAges? {
+        guard exchange(&mayAgesDiffer, with: false) else { return nil }
+        let ages = cluster.recordAges
+        // Earlier releases refuse a directory with either fact.
+        if storage.fact(.memberFeatures) != nil, storage.acceptsDeletions,
+            DoubtedOutage.decode(storage.fact(.doubtedOutage)) != ages.doubtedMs
+        {
+            _ = storage.apply(.fact(.doubtedOutage, DoubtedOutage.encode(ages.doubtedMs)))
+        }
+        return exchange(&reportedAges, with: ages) == ages ? nil : ages
+    }
+
+    private mutating func reviewCluster(isConfirmed: Bool = false) {
+        let host = Self.host
+        if cluster.hasSlept(suspendedMs: host.suspendedMs) { nextPollMs = 0 }
+        cluster.review(at: host, isConfirmed: isConfirmed)
+        mayAgesDiffer = true
+    }
 
     mutating func follow(_ ring: Ring) {
         cluster.set(
             members: ring.members.map(\.id), replicaSets: ring.segments.map(\.replicas), nowMs: SystemClock.monotonicMs)
-        cluster.review(at: Self.host)
+        reviewCluster()
     }
 
     /// Accepts the hosts' clocks on an operator's word.
-    mutating func confirm() { cluster.review(at: Self.host, isConfirmed: true) }
+    mutating func confirm() { reviewCluster(isConfirmed: true) }
 
     /// Corrects and stores the time when that is due. Returns a line for the log if the clocks' relation has changed.
     mutating func review(storing storage: StorageEngine, of name: String) -> (NoteLevel, String)? {
         let nowMs = SystemClock.monotonicMs
         guard nowMs >= nextReviewMs else { return nil }
         nextReviewMs = nowMs + Self.reviewIntervalMs
-        cluster.review(at: Self.host)
+        reviewCluster()
         let time = now()
         if storage.readOnlyReason == nil, let fact = agreed.renew(at: time, leads: cluster.leads) {
             _ = storage.apply(.fact(.agreedTime, fact))

@@ -227,8 +227,12 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
 
     // MARK: The core
 
-    /// Now, by the time that the node goes by and by the monotonic clock.
-    private var now: NodeTime { clock.now() }
+    /// Now, by the time that the node goes by and by the monotonic clock. The core learns first what part of it is in doubt.
+    private var now: NodeTime {
+        let time = clock.now()
+        if let ages = clock.takeChangedAges(storingIn: storage) { core.handle(.recordAges(ages), at: time) }
+        return time
+    }
 
     /// Whether clients are sent elsewhere: requests that came now would wait for a round to time out.
     private var isStarting: Bool { hasRing && clock.standing == .awaited || core.isAwaitingMarks }

@@ -137,6 +137,75 @@ extension ProcessTests {
             withExtendedLifetime(store) {}
         }
 
+        @Test func `a lock that is taken as the hosts wake lasts, and one from before has ended`() async throws {
+            try await withCluster(faking: 3) { cluster, client, clock in
+                #expect(try await client.acquire("old", owner: "first", ttlMs: 600_000).applied)
+                try clock.set(aheadBySeconds: 7_200, suspendedSeconds: 7_200)
+                try await eventually("the new lock is held", cluster.running) {
+                    _ = try await client.acquire("new", owner: "first", ttlMs: 600_000)
+                    return true
+                }
+                try await eventually("the old lock has ended", cluster.running) {
+                    try await client.holder(ofLock: "old") == nil
+                }
+                #expect(try await client.holder(ofLock: "new")?.owner == "first")
+            }
+        }
+
+        @Test func `two boots with clocks ahead delete no record`() async throws {
+            try await withCluster(faking: 3) { cluster, client, clock in
+                // Between two reviews of one topic lies one of the other.
+                func publishAndAwaitReview() async throws {
+                    let large = Record(key: nil, value: (0..<4_096).map { _ in .random(in: 0...255) }, timestampMs: 1)
+                    for _ in 0..<2 {
+                        var offset: Offset = 0
+                        try await eventually("a record is published", cluster.running) {
+                            offset = try await client.publish("small", [large])[0].offset
+                            return try await records(client) == ["first"]
+                        }
+                        try await eventually("retention has run", within: 60, cluster.running) {
+                            try await client.find("small", partition: 0, .earliest).offset > offset
+                        }
+                    }
+                }
+                try await cluster.expect("topic create small --partitions 1 --retention-bytes 1KiB")
+                for _ in 0..<2 {
+                    for process in cluster.running { try await process.killNow() }
+                    try clock.set(aheadBySeconds: Self.month)
+                    for index in 0..<3 { try cluster.start(index) }
+                    try await eventually("the record is there", cluster.running) {
+                        try await client.put("k", "v")
+                        return try await records(client) == ["first"]
+                    }
+                }
+                try await publishAndAwaitReview()
+                try clock.set(aheadBySeconds: 0)
+                try await cluster.expectStatus(0, "ahead of the time of day", within: 90)
+                try await cluster.expect("clock confirm")
+                try await publishAndAwaitReview()
+                #expect(try await records(client) == ["first"])
+            }
+        }
+
+        @Test func `a queue's deadlines from a cluster that was ahead hold in another one`() async throws {
+            let store = try TestDirectory()
+            try await withCluster(faking: 3, aheadBySeconds: Self.month) { cluster, client, clock in
+                try clock.set(aheadBySeconds: 0)
+                try await eventually("the date is right", cluster.running) {
+                    isNear(client.timeOfDayMs, SystemClock.wallMs)
+                }
+                try await client.createQueue("q", QueueConfiguration(topic: "t", ackWaitMs: 5_000), from: .earliest)
+                #expect(try await client.receive(from: "q", waitMs: 20_000).count == 1)
+                try await cluster.expect("backup save \(store.path)/backups")
+            }
+            try await TestCluster.with(nodes: 3) { cluster, client in
+                try await cluster.waitUntilReady(client)
+                try await cluster.expect("backup restore \(store.path)/backups")
+                #expect(try await client.receive(from: "q", waitMs: 20_000).map(\.attempt) == [2])
+            }
+            withExtendedLifetime(store) {}
+        }
+
         @Test func `a node that starts alone and ahead moves no time, but a cluster that was off does`() async throws {
             try await withCluster(faking: 1) { cluster, client, clock in
                 try await client.put("session", "1", ttlMs: 168 * Self.hourMs)

@@ -110,16 +110,17 @@ extension PartitionReplicas {
     /// other replicas follow.
     private mutating func retain(_ partition: Partition, _ register: TopicRegister, _ context: inout NodeContext) {
         let topic = register.configuration
-        // Trimming would also forget the producer of a running restore, whose batches are old.
+        // The batches of a running restore are old, and its producer is remembered only while the log has the last one.
         guard register.origin?.isOlder(thanMs: 0, nowMs: context.wallMs) != false else { return }
+        let oldestKeptMs = context.recordAges.cutoffMs(ageMs: topic.retentionMs, atMs: context.wallMs)
+        let agedToMs = oldestKeptMs + min(topic.retentionMs, context.wallMs)
         let isAgeLimited =
-            topic.retentionMs > 0 && register.origin?.isOlder(thanMs: topic.retentionMs, nowMs: context.wallMs) != false
+            topic.retentionMs > 0 && register.origin?.isOlder(thanMs: topic.retentionMs, nowMs: agedToMs) != false
         guard topic.cleanup == .delete, let primary = partition.primary, let facts = partition.log?.facts,
             let bytes = partition.log?.bytes, facts.firstOffset < primary.highWatermark
         else { return }
         var retention = Retention(
             limit: Mutation.retentionAboveWatermark.isOn ? partition.log?.end ?? 0 : primary.highWatermark)
-        let oldestKeptMs = context.wallMs - min(context.wallMs, topic.retentionMs)
         let isAllYoung = primary.oldestBatch.map { $0.base == facts.firstOffset && $0.appendedMs >= oldestKeptMs }
         if isAgeLimited, isAllYoung != true { retention.searches.append(.appended(oldestKeptMs)) }
         if topic.retentionBytes > 0, bytes > topic.retentionBytes {

@@ -42,6 +42,9 @@ struct ClockPoll {
     let samples: [ClockSample]
     let majority: Int
 
+    /// The same as if the silent members did not exist.
+    var amongAnswering: ClockPoll { ClockPoll(samples: samples, majority: samples.count / 2 + 1) }
+
     /// The latest time that a majority of the hosts' clocks has reached.
     var hostsReached: ClockBounds? { reached(samples.map(\.host)) }
 
@@ -61,11 +64,12 @@ struct ClockPoll {
     }
 
     /// The latest time beyond `timeMs` that earlier runs have reached. An earlier release let a lone node run ahead, so its floors
-    /// count only in a majority.
-    func floorMs(beyond timeMs: UInt64) -> UInt64? {
+    /// count only in a majority. So do all floors once the cluster serves, because a step would end leases early.
+    func floorMs(beyond timeMs: UInt64, isServing: Bool) -> UInt64? {
         let ahead = samples.map(\.reading).filter { $0.floorMs > timeMs }
         let areAllValid = ahead.count >= majority || Mutation.loneFloorMovesTime.isOn
-        return ahead.filter { areAllValid || $0.isFloorAgreed }.map(\.floorMs).max()
+        let countsAgreed = !isServing || Mutation.lateFloorStepsTime.isOn
+        return ahead.filter { areAllValid || countsAgreed && $0.isFloorAgreed }.map(\.floorMs).max()
     }
 
     private func reached(_ clocks: [ClockBounds]) -> ClockBounds? {

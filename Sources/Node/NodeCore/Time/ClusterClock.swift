@@ -50,8 +50,13 @@ package struct ClusterClock: Sendable {
     private var samples: [ClockSample] = []
     /// Since when most hosts' clocks are far from the time of day, by the monotonic clock.
     private var leapSinceMs: UInt64?
-    /// The offset up to which the host's suspensions prove that time has passed.
-    private var sleptToMs = Int64.min
+    /// The offset up to which the host says that it has slept. The node serves nothing until it has settled that.
+    private var sleptToMs: Int64?
+    /// When the host last woke, by the monotonic clock. Readings that were requested until then are void.
+    private var wokeMs: UInt64?
+    /// The outages that retention does not count yet, and the monotonic time at which it does.
+    private var doubtedMs: UInt64
+    private var doubtEndMs = UInt64.max
     /// The host's clocks at the last review.
     private var host: HostClocks
     private var searchEndMs = UInt64.max
@@ -67,11 +72,13 @@ package struct ClusterClock: Sendable {
     package private(set) var leads: LeadHistory
     package private(set) var standing = NodeTime.Standing.awaited
 
-    /// An earlier run has reached `floorMs`. It is agreed if that run had its time from a majority.
+    /// An earlier run has reached `floorMs`. It is agreed if that run had its time from a majority. `doubtedMs` is that run's
+    /// `RecordAges.doubtedMs`.
     package init(
         of node: NodeID, limits: CoreLimits, floorMs: UInt64, isFloorAgreed: Bool, leads: LeadHistory = LeadHistory(),
-        at host: HostClocks
+        doubtedMs: UInt64 = 0, at host: HostClocks
     ) {
+        self.doubtedMs = doubtedMs
         (own, self.host, offsetMs) = (node, host, host.offsetMs)
         self.leads = Mutation.startForgetsLead.isOn ? LeadHistory() : leads
         (self.floorMs, self.isFloorAgreed) = (Mutation.timeForgetsFloor.isOn ? 0 : floorMs, isFloorAgreed)
@@ -88,10 +95,16 @@ package struct ClusterClock: Sendable {
         return NodeTime(wallMs: timeMs, monotonicMs: monotonicMs, settledLeadMs: leadMs, standing: standing)
     }
 
+    package var recordAges: RecordAges { RecordAges(leads: leads, doubtedMs: doubtedMs) }
+
+    /// Whether the host has been suspended since the last review. Another one must then precede the node's next step.
+    package func hasSlept(suspendedMs: UInt64) -> Bool { suspendedMs > host.suspendedMs + UInt64(leapMsMin) }
+
     /// Returns the response to a `timeRequest`.
     package func reading(at host: HostClocks) -> TimeReading {
-        TimeReading(
-            hostMs: host.wallMs, timeMs: decision == nil ? nil : timeMs(atMs: host.monotonicMs),
+        let isKnown = decision != nil && sleptToMs == nil && !hasSlept(suspendedMs: host.suspendedMs)
+        return TimeReading(
+            hostMs: host.wallMs, timeMs: isKnown ? timeMs(atMs: host.monotonicMs) : nil,
             decidedMs: decision?.timeMs ?? 0, floorMs: floorMs, isFloorAgreed: isFloorAgreed, leads: leads)
     }
 
@@ -106,21 +119,22 @@ package struct ClusterClock: Sendable {
 
     /// Keeps another node's reading for the next reviews.
     package mutating func record(_ reading: TimeReading, of node: NodeID, sentMs: UInt64, receivedMs: UInt64) {
-        guard receivedMs - sentMs <= Self.roundTripMsMax else { return }
+        guard receivedMs - sentMs <= Self.roundTripMsMax, wokeMs.map({ sentMs > $0 }) ?? true else { return }
         samples.removeAll { $0.node == node }
         samples.append(ClockSample(reading, of: node, sentMs: sentMs, receivedMs: receivedMs))
     }
 
     /// Corrects the time by the latest readings. With `isConfirmed`, an operator vouches for the clocks of the hosts that answer.
     package mutating func review(at host: HostClocks, isConfirmed: Bool = false) {
+        if hasSlept(suspendedMs: host.suspendedMs) { beginWaking(at: host) }
         let previous = exchange(&self.host, with: host)
         samples.removeAll { $0.receivedMs + Self.sampleAgeMsMax < host.monotonicMs }
         if decision == nil {
             start(isConfirmed: isConfirmed)
-        } else if case let sleptMs = Int64(host.suspendedMs) - Int64(previous.suspendedMs), sleptMs > leapMsMin {
-            sleptToMs = max(sleptToMs, offsetMs) + sleptMs
+        } else if let sleptToMs {
+            wake(toMs: sleptToMs, isConfirmed: isConfirmed)
         }
-        guard let known = decision else {
+        guard let known = decision, sleptToMs == nil || Mutation.wokenNodeServes.isOn else {
             standing = gatheringEndMs == nil && host.monotonicMs >= searchEndMs ? .unavailable : .awaited
             return
         }
@@ -130,7 +144,8 @@ package struct ClusterClock: Sendable {
             passFloors()
             followHosts(sinceMs: previous.monotonicMs, isConfirmed: isConfirmed)
         }
-        standing = floorMs > nowMs + UInt64(leapMsMin) ? .behindOwnFloor : .agreed
+        if isConfirmed || host.monotonicMs >= doubtEndMs { doubtedMs = 0 }
+        standing = floorMs > nowMs ? .behindOwnFloor : .agreed
     }
 
     private func timeMs(atMs monotonicMs: UInt64) -> UInt64 {
@@ -163,7 +178,7 @@ package struct ClusterClock: Sendable {
         offsetMs = host.offsetMs
         var poll = poll
         if isConfirmed || Mutation.loneNodeSetsTime.isOn && host.monotonicMs >= searchEndMs {
-            poll = ClockPoll(samples: poll.samples, majority: poll.samples.count / 2 + 1)
+            poll = poll.amongAnswering
         }
         let newest = Mutation.startIgnoresRunningNodes.isOn ? nil : samples.compactMap(\.decision).max()
         let running = samples.filter { $0.decision == newest }.compactMap(\.time).min { $0.upper < $1.upper }
@@ -171,9 +186,7 @@ package struct ClusterClock: Sendable {
             gatheringEndMs = nil
             return
         }
-        let endMs = gatheringEndMs ?? host.monotonicMs + Self.gatheringMs
-        gatheringEndMs = endMs
-        let isComplete = isConfirmed || host.monotonicMs >= endMs || poll.samples.count == max(members.count, 1)
+        let isComplete = gather(poll) || isConfirmed
         if let newest, let running {
             let guessMs = host.offsetMs + newest.leads.leadMs
             guard isComplete || abs(running.nearest(to: guessMs) - guessMs) <= leapMsMin else { return }
@@ -183,7 +196,22 @@ package struct ClusterClock: Sendable {
             // Of clocks that disagree the earlier one wins, because a late time deletes nothing.
             resume(dayMs: reached.nearest(to: host.offsetMs), after: poll)
         }
-        if decision != nil, floorMs <= nowMs + UInt64(leapMsMin) { latestMs = floorMs }
+        guard let decision else { return }
+        if floorMs <= nowMs + UInt64(leapMsMin) { latestMs = floorMs }
+        // A node that joins shortly after the cluster's start may lead partitions too.
+        let isRecent = floorMs > 0 && nowMs < decision.timeMs + leapWaitMs
+        doubt(outageMs: isRecent ? decision.timeMs - min(decision.timeMs, floorMs) : 0)
+    }
+
+    /// Returns whether the wait for the silent members is over.
+    private mutating func gather(_ poll: ClockPoll) -> Bool {
+        let endMs = gatheringEndMs ?? host.monotonicMs + Self.gatheringMs
+        gatheringEndMs = endMs
+        return host.monotonicMs >= endMs || poll.samples.count == max(members.count, 1)
+    }
+
+    private mutating func doubt(outageMs: UInt64) {
+        (doubtedMs, doubtEndMs) = (doubtedMs + outageMs, host.monotonicMs + leapWaitMs)
     }
 
     /// Counts the time for which the cluster was off. Under a positive lead the hosts may boot ahead each time, so that time counts only
@@ -192,7 +220,30 @@ package struct ClusterClock: Sendable {
         leads = samples.map(\.reading.leads).reduce(leads) { $1.changedMs > $0.changedMs ? $1 : $0 }
         let earlierMs = leads.settlesMs > floorMs ? leads.previousLeadMs : 0
         offsetMs = dayMs + min(0, leads.leadMs, earlierMs)
-        decide(dayMs: dayMs, atLeastMs: poll.floorMs(beyond: nowMs + UInt64(leapMsMin)) ?? 0, trustsOutage: true)
+        let floorMs = poll.floorMs(beyond: nowMs + UInt64(leapMsMin), isServing: false)
+        decide(dayMs: dayMs, atLeastMs: floorMs ?? 0, trustsOutage: true)
+    }
+
+    // MARK: Waking
+
+    private mutating func beginWaking(at now: HostClocks) {
+        (samples, wokeMs, gatheringEndMs, leapSinceMs) = ([], now.monotonicMs, nil, nil)
+        guard decision != nil else { return }
+        sleptToMs = (sleptToMs ?? offsetMs) + Int64(now.suspendedMs - host.suspendedMs)
+        searchEndMs = now.monotonicMs + Self.searchMs
+    }
+
+    /// Counts a suspension as far as most hosts' clocks bear it out. The rest never counts.
+    private mutating func wake(toMs: Int64, isConfirmed: Bool) {
+        let poll = isConfirmed ? poll.amongAnswering : poll
+        guard let reached = poll.hostsReached else {
+            gatheringEndMs = nil
+            return
+        }
+        let passedMs = min(toMs, reached.nearest(to: toMs - leads.leadMs) + leads.leadMs)
+        guard gather(poll) || isConfirmed || passedMs + leapMsMin >= toMs else { return }
+        doubt(outageMs: UInt64(clamping: passedMs - offsetMs))
+        (offsetMs, sleptToMs) = (max(offsetMs, passedMs), nil)
     }
 
     // MARK: Running
@@ -215,9 +266,10 @@ package struct ClusterClock: Sendable {
         return aheadOfNodesMs == 0
     }
 
-    /// A member that was absent at the cluster's start may have reached a later time before.
+    /// A member that was absent at the cluster's start may have reached a later time before. It waits for that time, unless most do.
     private mutating func passFloors() {
-        if let floorMs = poll.floorMs(beyond: nowMs + UInt64(leapMsMin)) { decide(dayMs: dayMs, atLeastMs: floorMs) }
+        guard let floorMs = poll.floorMs(beyond: nowMs + UInt64(leapMsMin), isServing: true) else { return }
+        decide(dayMs: dayMs, atLeastMs: floorMs)
     }
 
     private mutating func followHosts(sinceMs: UInt64, isConfirmed: Bool) {
@@ -230,8 +282,7 @@ package struct ClusterClock: Sendable {
             leapSinceMs = nil
         } else if isConfirmed || host.monotonicMs >= (leapSinceMs ?? host.monotonicMs) + Self.leapMsSeen {
             let targetMs = (gapMs > 0 ? reached : notPassed).nearest(to: host.offsetMs)
-            let passedMs = min(targetMs + leads.leadMs, Mutation.leapStepsTime.isOn ? .max : sleptToMs)
-            offsetMs = max(offsetMs, passedMs)
+            if Mutation.leapStepsTime.isOn { offsetMs = max(offsetMs, targetMs + leads.leadMs) }
             if !Mutation.leapNeverFollowed.isOn { decide(dayMs: targetMs, atLeastMs: 0) }
         } else {
             leapSinceMs = leapSinceMs ?? host.monotonicMs
@@ -279,7 +330,7 @@ package struct ClusterClock: Sendable {
             Statistic.clockLeap.item(pendingLeap?.aheadMs ?? 0),
             Statistic.clockLeapWait.item(pendingLeap?.waitMs ?? 0), Statistic.clockLead.item(max(0, leads.leadMs)),
             Statistic.clockLag.item(max(0, -leads.leadMs)),
-            Statistic.clockUnknown.item(standing == .unavailable ? 1 : 0),
+            Statistic.clockOutageDoubted.item(doubtedMs), Statistic.clockUnknown.item(standing == .unavailable ? 1 : 0),
             Statistic.clockAheadAlone.item(aloneMs > leapMsMin ? aloneMs : 0),
         ]
     }

@@ -195,7 +195,7 @@ enum NodeSettings {
     )
     static let clockLeapWait = Setting.duration(
         .node, "clock-leap-wait", default: "10m", in: 1_000...2_592_000_000,
-        "How long most hosts' clocks must stay ahead after a leap before dated timers follow them. The same on every node."
+        "How long most hosts' clocks must stay ahead after a leap before dated timers follow them, and after an outage before retention counts it. The same on every node."
     )
     static let operationAgeMax = Setting.duration(
         .node, "operation-age-max", default: "1m", in: 1_000...3_600_000,

@@ -29,7 +29,7 @@ struct FakeClock {
             const char *path = getenv("FAKE_CLOCK");
             int file = path ? open(path, O_RDONLY | O_CLOEXEC) : -1;
             if (file < 0) return;
-            void *bytes = mmap(0, sizeof *ahead, PROT_READ, MAP_SHARED, file, 0);
+            void *bytes = mmap(0, 2 * sizeof *ahead, PROT_READ, MAP_SHARED, file, 0);
             if (bytes != MAP_FAILED) ahead = bytes;
             close(file);
         }
@@ -37,6 +37,7 @@ struct FakeClock {
         int clock_gettime(clockid_t clock, struct timespec *time) {
             int result = syscall(SYS_clock_gettime, clock, time);
             if (result == 0 && ahead && (clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE)) time->tv_sec += *ahead;
+            if (result == 0 && ahead && clock == CLOCK_BOOTTIME) time->tv_sec += ahead[1];
             return result;
         }
 
@@ -53,16 +54,15 @@ struct FakeClock {
     /// A clock that is right.
     init(in directory: TestDirectory) async throws {
         library = try await PreloadedLibrary("clock", Self.source, in: directory)
-        file = try directory.file("clock", "\0\0\0\0")
+        file = try directory.file("clock", "\0\0\0\0\0\0\0\0")
     }
 
     /// Sets it, under processes that run too.
-    func set(aheadBySeconds seconds: Int32) throws {
+    func set(aheadBySeconds seconds: Int32, suspendedSeconds: Int32 = 0) throws {
         // In place: they have mapped the file.
         let descriptor = open(file, O_WRONLY | O_CLOEXEC)
         defer { close(descriptor) }
-        var seconds = seconds
-        guard pwrite(descriptor, &seconds, 4, 0) == 4 else {
+        guard pwrite(descriptor, [seconds, suspendedSeconds], 8, 0) == 8 else {
             throw WaitedInVain(description: "\(file): \(Files.text(ofError: errno))")
         }
     }

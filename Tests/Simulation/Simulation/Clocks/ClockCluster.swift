@@ -18,11 +18,12 @@ final class ClockCluster {
         /// A floor that an earlier release has left.
         var oldFloorMs: UInt64?
         var leads = LeadHistory()
+        var doubtedMs: UInt64 = 0
+        /// Whether it has stood still as a virtual machine, which none of its clocks shows, and has not caught up.
+        var wasPaused = false
     }
 
     static let stepMs: UInt64 = 100
-    /// The time within which all nodes learn of a step.
-    private static let gatheringMs: UInt64 = 2_000
 
     var hosts: [Host]
     /// The true time of day.
@@ -31,9 +32,8 @@ final class ClockCluster {
     private(set) var failures: [Failure] = []
     /// The least by which the cluster's time has been ahead of the true one. What was written then ends early by any rise.
     private var leastAheadMs: Int64?
-    /// The latest time that a starting node has brought along. The others step to it if that node has outlived them
-    /// (docs/internals/time.md).
-    private var returnedMs: UInt64 = 0
+    /// A record's append time, and the true time then. Retention must not find it older than it is.
+    private var record: (appendedMs: UInt64, trueMs: UInt64)?
     private var network: Dice
 
     init(count: Int, seed: UInt64) {
@@ -46,10 +46,10 @@ final class ClockCluster {
     func start(_ indexes: some Sequence<Int>) {
         for index in indexes {
             let host = hosts[index]
-            returnedMs = max(returnedMs, host.floorMs)
             var clock = ClusterClock(
                 of: id(index), limits: limits, floorMs: host.oldFloorMs ?? host.floorMs,
-                isFloorAgreed: host.oldFloorMs == nil, leads: host.leads, at: clocks(of: index))
+                isFloorAgreed: host.oldFloorMs == nil, leads: host.leads, doubtedMs: host.doubtedMs,
+                at: clocks(of: index))
             clock.set(members: hosts.indices.map(id), nowMs: host.monotonicMs)
             (hosts[index].clock, hosts[index].nextPollMs) = (clock, 0)
         }
@@ -69,6 +69,24 @@ final class ClockCluster {
     /// Gives up what has been written so far: hosts that all boot ahead look like an outage.
     func forgetDurations() { leastAheadMs = nil }
 
+    func appendRecord() { record = time(of: 0).map { ($0.wallMs, trueMs) } }
+
+    /// Requires that retention counts the record's whole age on every node.
+    func requireAgedRecord() {
+        let isAged = hosts.indices.allSatisfy { isRecordOlder(byMs: -1_000, on: $0) == true }
+        require(isAged, "retention", "a record does not age")
+    }
+
+    /// Whether a retention of the record's true age plus a margin would delete it.
+    private func isRecordOlder(byMs marginMs: Int64, on index: Int) -> Bool? {
+        guard let record, let ages = hosts[index].clock?.recordAges, let time = time(of: index) else { return nil }
+        return record.appendedMs < ages.cutoffMs(ageMs: (trueMs - record.trueMs).less(-marginMs), atMs: time.wallMs)
+    }
+
+    func requireServing(_ check: String) {
+        require(hosts.allSatisfy { $0.clock?.standing == .agreed }, check, "a node does not serve")
+    }
+
     /// Lets time pass. Meanwhile, on every node that knows them, the cluster's time must stay within `aheadMs` of the true one, dated
     /// timers must be at most `earlyMs` early, and no duration may end early.
     func run(forMs: UInt64, _ check: String = "", aheadMs: ClosedRange<Int64> = .min ... .max, earlyMs: Int64 = .max) {
@@ -83,13 +101,15 @@ final class ClockCluster {
                     errorMs - time.settledLeadMs <= earlyMs, check,
                     "dates come \(errorMs - time.settledLeadMs) ms early on n\(index + 1)")
                 guard time.standing == .agreed else { continue }
-                if time.wallMs <= returnedMs + Self.gatheringMs { forgetDurations() }
+                hosts[index].doubtedMs = hosts[index].clock?.recordAges.doubtedMs ?? 0
+                require(
+                    isRecordOlder(byMs: 1_000, on: index) != true, "retention", "n\(index + 1) ages a record too fast")
                 hosts[index].leads = hosts[index].clock?.leads ?? LeadHistory()
                 require(
                     errorMs - (leastAheadMs ?? errorMs) <= 1_000, "duration",
                     "n\(index + 1) has skipped ahead to \(errorMs) ms")
-                // A node that was paused is behind until it has heard of the others, and so is one that waits for the hosts.
-                if hosts[index].clock?.hostErrorMs == nil { leastAheadMs = min(leastAheadMs ?? errorMs, errorMs) }
+                if hosts[index].clock?.hostErrorMs == nil { hosts[index].wasPaused = false }
+                if !hosts[index].wasPaused { leastAheadMs = min(leastAheadMs ?? errorMs, errorMs) }
                 require(time.wallMs >= hosts[index].floorMs, "order", "the time of n\(index + 1) has gone back")
                 (hosts[index].floorMs, hosts[index].oldFloorMs) = (time.wallMs, nil)
             }

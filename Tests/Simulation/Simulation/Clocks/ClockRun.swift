@@ -25,6 +25,7 @@ final class ClockRun {
     func run() -> RunResult {
         let stories = [
             setMinorityWrong, startMinorityAhead, leapBriefly, leapForGood, setClocksBack, sleepForAYear, stepSlightly,
+            doubtOutage, returnWithLaterFloor,
         ]
         cluster.start(all)
         cluster.run(forMs: 3_000, "start", aheadMs: Self.right)
@@ -152,11 +153,49 @@ final class ClockRun {
         default:
             let running = all.filter { _ in dice.chance(0.3) }
             for index in running { cluster.hosts[index].monotonicMs += Self.yearMs }
+            for index in all { cluster.hosts[index].wasPaused = !running.contains(index) }
             isNoticed = !running.isEmpty
         }
         cluster.run(forMs: 6_000, "long sleep", aheadMs: .min...Self.right.upperBound)
         cluster.requireTimeOfDay(aheadByMs: 0, "long sleep", isSettled: isNoticed)
         bootBehind()
+    }
+
+    /// The hosts boot or wake, once or twice, with clocks that show an outage. It was real, or they take it back.
+    private func doubtOutage() {
+        let (lengthMs, isReal, isAsleep) = (20 * leapMs(), dice.chance(0.3), dice.chance(0.3))
+        cluster.appendRecord()
+        if isReal { cluster.trueMs += UInt64(lengthMs) } else { cluster.setClocks(of: all, aheadByMs: lengthMs) }
+        if !isReal { cluster.forgetDurations() }
+        if isAsleep {
+            for index in all { cluster.hosts[index].suspendedMs += UInt64(lengthMs) }
+        } else {
+            cluster.start(all)
+        }
+        cluster.run(forMs: dice.pick(3_000...10_000))
+        if dice.chance(0.5) { cluster.start(all) }
+        cluster.run(forMs: dice.pick(3_000...10_000))
+        cluster.setClocks(of: all, aheadByMs: 0)
+        cluster.run(forMs: waitMs + 5_000)
+        cluster.requireAgedRecord()
+    }
+
+    /// A minority outlives the others, which boot with the time that they had saved and serve before it returns.
+    private func returnWithLaterFloor() {
+        let (others, aloneMs) = (
+            minority.upperBound..<all.upperBound, dice.pick(20_000...60_000 as ClosedRange<UInt64>)
+        )
+        cluster.stop(others)
+        cluster.run(forMs: aloneMs)
+        cluster.stop(minority)
+        cluster.setClocks(of: others, aheadByMs: -Int64(aloneMs))
+        cluster.start(others)
+        cluster.run(forMs: 3_000)
+        cluster.setClocks(of: all, aheadByMs: 0)
+        cluster.run(forMs: dice.pick(0...6_000))
+        cluster.start(minority)
+        cluster.run(forMs: aloneMs)
+        cluster.requireServing("late floor")
     }
 
     private func stepSlightly() {
