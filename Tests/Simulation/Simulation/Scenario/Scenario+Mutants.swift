@@ -49,6 +49,8 @@ extension Scenario {
         case .tombstoneGoesBeforeLogs: drills(.absentReplicas)
         case .droppedPromiseUncovered: drills(.oldPromises)
         case .wokenNodeRepublishes, .unreleasedPlanRepublishes: drills(.frozenPublishers)
+        case .evictionUnreported: drills(.evictedProducers)
+        case .liveScanTrustsQuorum: drills(.minorityDeletions)
         case .latePublishTaken: drills(.latePublishes)
         case .trailsWithoutComparing: drills(.equalDisks)
         case .commitIgnoresHealth: drills(.sickPartitions)

@@ -12,6 +12,7 @@ struct TransactionDrill {
         case lostReleases, interruptedStreaks
         case unequalDisks, equalDisks, movedPromises, olderOwners
         case absentReplicas, oldPromises, frozenPublishers, latePublishes
+        case evictedProducers, deadKeys, minorityDeletions, leftovers
     }
 
     let kind: Kind
@@ -59,6 +60,10 @@ struct TransactionDrill {
         case .oldPromises: collectStoredPromise()
         case .frozenPublishers: publishAfterTrim(isFrozen: true)
         case .latePublishes: publishAfterTrim(isFrozen: false)
+        case .evictedProducers: AgeingDrill(seed: seed, limits: shortLimits).evictProducers()
+        case .deadKeys: AgeingDrill(seed: seed, limits: shortLimits).listAmongDeadKeys()
+        case .minorityDeletions: AgeingDrill(seed: seed, limits: shortLimits).listDeletionOfMinority()
+        case .leftovers: LeftoverDrill(seed: seed, limits: shortLimits).run()
         }
     }
 
