@@ -189,11 +189,14 @@ def expect_lead_of_backup(expected, stored, is_salvaged):
     views = expected["applications"]
     postpone(views["/queues/shelved/messages?state=delayed&limit=5"]["items"], "deliver_at")
     expected["queues"]["paused"] |= {"ready": 0, "delayed": 1}
-    # The end of the listing names the topic's id, and append times that lie ahead become the time of the restore.
-    letters = views["/queues/letters/messages?state=dead"]
-    del letters["until"], letters["items"][0]["dead_at"]
     if is_salvaged:
         postpone([*expected["keys"].values(), *stored["batched"].values()], "expires_at")
+
+
+def accept_restored_letters(expected):
+    """The end of the listing names the topic's id, and append times that lie ahead become the time of the restore."""
+    letters = expected["applications"]["/queues/letters/messages?state=dead"]
+    del letters["until"], letters["items"][0]["dead_at"]
 
 
 def expect_readings_as_keys(gateway, read_keys, expected, stored):

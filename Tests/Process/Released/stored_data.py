@@ -207,9 +207,11 @@ def main(way, binary, fixture):
             print("Celery's tasks and results are as stored")
             return
         expected = stored["snapshot"]
-        has_lost_lead = "fourth" in stored and way != "open"
+        if "fourth" in stored and way != "open":
+            fourth_release_data.accept_restored_letters(expected)
+        has_lost_lead = "fourth" in stored and "fifth" not in stored and way != "open"
         if has_lost_lead:
-            fourth_release_data.expect_lead_of_backup(expected, stored["fourth"], is_salvaged=way == "salvage" and "fifth" not in stored)
+            fourth_release_data.expect_lead_of_backup(expected, stored["fourth"], is_salvaged=way == "salvage")
         if "batched" in stored.get("fourth", {}):
             fourth_release_data.expect_readings_as_keys(gateway, read_keys, expected, stored["fourth"])
         found = snapshot(programs, gateway, seeds, stored["accounts"], expected["applications"])
