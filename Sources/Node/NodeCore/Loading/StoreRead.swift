@@ -40,10 +40,12 @@ package struct RegisterQuery: Hashable, Sendable {
 
     /// Lets a walk of keys leave out registers that are `isDead(beforeMs:)`. A page may still end with one, to show how far it reaches.
     package struct Omission: Hashable, Sendable {
+        /// A time of the cluster.
         package let deadBeforeMs: UInt64
         /// The page ends after about so many.
         package let countMax: Int
 
+        /// `countMax` must be at least 1.
         package init(deadBeforeMs: UInt64, countMax: Int) {
             (self.deadBeforeMs, self.countMax) = (deadBeforeMs, countMax)
         }

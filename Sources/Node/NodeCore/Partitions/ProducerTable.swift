@@ -52,6 +52,7 @@ package struct ProducerTable: Equatable, Sendable {
     /// The table of a list of positions, in the order of their offsets.
     package init(_ list: [ProducerPosition]) { for position in list { add(position) } }
 
+    /// Compares what is stored. `oldestMs` is only a bound, and depends on the order of the changes.
     package static func == (a: Self, b: Self) -> Bool { a.all == b.all }
 
     /// How many producers are remembered.

@@ -95,6 +95,7 @@ package struct ClusterClock: Sendable {
         return NodeTime(wallMs: timeMs, monotonicMs: monotonicMs, settledLeadMs: leadMs, standing: standing)
     }
 
+    /// It changes only in a review.
     package var recordAges: RecordAges { RecordAges(leads: leads, doubtedMs: doubtedMs) }
 
     /// Whether the host has been suspended since the last review. Another one must then precede the node's next step.

@@ -12,6 +12,7 @@ package enum DoubtedOutage {
         return found ?? 0
     }
 
+    /// A length of zero records that the probation has ended.
     package static func encode(_ lengthMs: UInt64) -> [UInt8] {
         var writer = ByteWriter()
         writer.integer(UInt8(1))

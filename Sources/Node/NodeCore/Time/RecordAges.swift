@@ -7,6 +7,7 @@ package struct RecordAges: Equatable, Sendable {
     /// The length of the outages that are on probation, in milliseconds.
     package let doubtedMs: UInt64
 
+    /// The defaults are those of a cluster whose clocks were always right.
     package init(leads: LeadHistory = LeadHistory(), doubtedMs: UInt64 = 0) {
         (self.leads, self.doubtedMs) = (leads, doubtedMs)
     }
