@@ -45,8 +45,11 @@ struct TimerRound {
             if case .value(let bytes) = found.cell.content { pauses.append(TimerPause(bytes)) }
         case (.move(let index), _):
             guard case .transacted(let outcome)? = result.response else { break }
-            if outcome.failures.isEmpty { counters.add(committed: moves[index].counts) } else { hadConflict = true }
-            for check in moves[index].replaced(given: outcome.failures) {
+            if outcome.failures.isEmpty { counters.add(committed: moves[index].counts) }
+            // A replaced record is no sign of another mover, so it does not end a takeover.
+            let replaced = moves[index].replaced(given: outcome.failures)
+            if outcome.failures.count > replaced.count { hadConflict = true }
+            for check in replaced {
                 let deletion = RegisterChange.delete(condition: .version(check.version))
                 context.start(.write(deletion, .quorum), key: check.key, for: expect(.dropReplaced))
             }
