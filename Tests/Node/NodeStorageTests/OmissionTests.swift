@@ -22,6 +22,38 @@ import Wire
             promised: max(accepted, randomBallot()), accepted: AcceptedCell(ballot: accepted, cell: cell))
     }
 
+    @Test(arguments: [false, true])
+    func `skipped blocks hide no living key and revive no deleted one`(isDescending: Bool) throws {
+        let directory = TemporaryDirectory()
+        let test = try TestEngine(directory)
+        let ballot = Ballot(time: HybridTime(milliseconds: 1), node: NodeID(1))
+        func write(_ numbers: some Sequence<Int>, living: Set<Int>) {
+            test.drain()
+            for number in numbers {
+                let cell = Cell(
+                    version: ballot, base: nil, content: living.contains(number) ? .value([1]) : .tombstone,
+                    expiryMs: nil)
+                test.apply(
+                    .register(
+                        Key("\(number)"),
+                        RegisterState(promised: ballot, accepted: AcceptedCell(ballot: ballot, cell: cell))))
+            }
+        }
+        write(10_000..<20_000, living: [11_000, 13_000, 15_001, 18_500])
+        write(stride(from: 12_000, to: 16_000, by: 2), living: [14_000])
+        write(18_000..<19_000, living: [18_700])
+        var query = RegisterQuery(.keys(prefix: [49], after: [], isDescending: isDescending), limit: 100)
+        // The second listing examines only the blocks with a living row.
+        for countMax in [20_000, 4_000] {
+            query.omission = .init(deadBeforeMs: Self.beforeMs, countMax: countMax)
+            let page = try test.engine.registers(query)
+            #expect(
+                page.items.map(\.key).sorted() == [11_000, 14_000, 15_001, 18_700].map { Key("\($0)") } && !page.hasMore
+            )
+        }
+        try test.engine.close()
+    }
+
     @Test(arguments: 1...4 as ClosedRange<UInt64>)
     func `pages have every living register, and a dead one only at their end`(seed: UInt64) throws {
         let directory = TemporaryDirectory()

@@ -59,17 +59,20 @@ struct SnapshotCursor {
         try findKeyInRuns()
     }
 
-    /// Moves past markers and the registers that were dead before a time, at most `countMax` of them. Returns their number.
+    /// Moves past markers and the registers that were dead before a time, and examines at most `countMax` of them. Returns that number.
     mutating func skipDead(beforeMs: UInt64, countMax: Int) throws(StoreError) -> Int {
         var count = 0
         while legacy == nil, keyInRuns != nil {
             // Comparing a key with the span's end costs an allocation, so it is done only every so many rows.
             let (start, end) = (count, min(countMax, count + 128))
-            while count < end, let row = rows.row, row.isMarker || row.isDead(beforeMs: beforeMs) {
+            while count < end, let row = rows.row, row.aliveUntilMs < beforeMs {
                 try rows.advance()
                 count += 1
             }
             guard count > start else { break }
+            if count == end {
+                count = min(countMax, count + (try rows.skipDeadBlocks(beforeMs: beforeMs, countMax: countMax - count)))
+            }
             try findKeyInRuns()
         }
         return count

@@ -116,6 +116,7 @@ struct PageBuilder {
             if let omission = query.omission, entry.state.isDead(beforeMs: omission.deadBeforeMs) {
                 guard omitted < omission.countMax else { return end(with: entry) }
                 (omitted, lastOmitted) = (omitted + 1, entry)
+                omitted += merge.skipDead(beforeMs: omission.deadBeforeMs, countMax: omission.countMax - omitted)
                 continue
             }
             lastOmitted = nil

@@ -10,6 +10,12 @@ protocol MemtableWalk {
     var key: Key? { get }
     /// Goes to the next register.
     mutating func advance()
+    /// Moves past up to `countMax` registers that were dead before a time and precede `limit`. Returns their number.
+    mutating func skipDead(beforeMs: UInt64, upTo limit: Key?, countMax: Int) -> Int
+}
+
+extension MemtableWalk {
+    mutating func skipDead(beforeMs: UInt64, upTo limit: Key?, countMax: Int) -> Int { 0 }
 }
 
 /// A walk over the keys of a memtable in their order, or in the reverse one: its sorted runs, merged by a heap of their next
@@ -70,6 +76,16 @@ struct MemtableCursor: MemtableWalk {
             heap.removeLast()
         }
         sink(0)
+    }
+
+    mutating func skipDead(beforeMs: UInt64, upTo limit: Key?, countMax: Int) -> Int {
+        var count = 0
+        while count < countMax, let number, entries.withRow(number, { row, _ in row.aliveUntilMs < beforeMs }) {
+            if let limit, entries.compare(number, with: limit.bytes) * (isDescending ? -1 : 1) >= 0 { break }
+            advance()
+            count += 1
+        }
+        return count
     }
 
     /// The place of the first key that is not before `bound`.

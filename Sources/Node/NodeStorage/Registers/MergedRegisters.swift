@@ -37,6 +37,16 @@ struct MergedRegisters<Walk: MemtableWalk> {
         return entry
     }
 
+    /// Moves past the next dead registers as long as one memtable alone has them, without decoding them. Returns their number.
+    mutating func skipDead(beforeMs: UInt64, countMax: Int) -> Int {
+        if endsWithRows, rows.isEmpty { return 0 }
+        let heads = memtables.indices.compactMap { index in memtables[index].key.map { (index: index, key: $0) } }
+            .sorted { precedes($0.key, $1.key) }
+        guard let first = heads.first else { return 0 }
+        let limit = [heads.dropFirst().first?.key, rows.first?.key].compactMap(\.self).min(by: precedes)
+        return memtables[first.index].skipDead(beforeMs: beforeMs, upTo: limit, countMax: countMax)
+    }
+
     // There is always a memtable, the active one.
     private func precedes(_ a: Key, _ b: Key) -> Bool { memtables[0].precedes(a, b) }
 }

@@ -48,6 +48,21 @@ struct MergedRuns {
         try advance(head: 0)
     }
 
+    /// See `RunCursor.skipDeadBlocks`. No run passes an older one, whose rows it may have to hide.
+    mutating func skipDeadBlocks(beforeMs: UInt64, countMax: Int) throws(StoreError) -> Int {
+        var examined = 0
+        heads.removeAll(keepingCapacity: true)
+        for run in cursors.indices {
+            let limit = heads.first?.row.key
+            examined += try cursors[run].skipDeadBlocks(beforeMs: beforeMs, upTo: limit, countMax: countMax - examined)
+            guard let row = cursors[run].row else { continue }
+            let head = Head(row: row, run: run)
+            let place = heads.indices.firstInOrder { precedes(head, heads[$0]) }
+            heads.insert(head, at: place)
+        }
+        return examined
+    }
+
     private mutating func advance(head first: Int) throws(StoreError) {
         let run = heads[first].run
         try cursors[run].advance()

@@ -61,25 +61,28 @@ struct Row {
         return state[0] == Kind.promise.rawValue ? ballot : max(ballot, try reader.ballot(near: ballot))
     }
 
-    /// `RegisterState.isDead(beforeMs:)` without decoding the cell. It is false for a row that cannot be read.
-    func isDead(beforeMs: UInt64) -> Bool {
-        guard (Kind.tombstone.rawValue...Kind.largeValue.rawValue).contains(state[0]) else { return false }
+    /// The time after which `RegisterState.isDead(beforeMs:)` holds: 0 for a marker, and the maximum for a row that cannot be read.
+    var aliveUntilMs: UInt64 {
+        if isMarker { return 0 }
+        guard (Kind.tombstone.rawValue...Kind.largeValue.rawValue).contains(state[0]) else { return .max }
         var place = 17
         func skipNumbers(_ count: Int) {
             for _ in 0..<count where place < state.count { place += 1 + Int(state[place]) }
         }
         func number(at start: Int) -> UInt64 {
-            (0..<Int(state[start])).reduce(0) { $0 | UInt64(state[start + 1 + $1]) << (8 * $1) }
+            // The word that ends with the number lies within the state, because a ballot precedes it.
+            let count = Int(min(8, state[start]))
+            return count == 0 ? 0 : state.word(start + count - 7) &>> UInt64(64 - 8 * count)
         }
         let promise = place
         skipNumbers(4)
-        guard place < state.count, case let flags = state[place], flags <= Self.hasBaseFlag else { return false }
+        guard place < state.count, case let flags = state[place], flags <= Self.hasBaseFlag else { return .max }
         place += 1
         if flags == Self.hasBaseFlag { skipNumbers(2) }
-        guard place < state.count, place + Int(state[place]) < state.count else { return false }
+        guard place < state.count, place + Int(state[place]) < state.count else { return .max }
         let (accepted, expiryMs) = (state.word(1), number(at: place))
-        return HybridTime(max(accepted, accepted ^ number(at: promise))).milliseconds < beforeMs
-            && (!hasValue || expiryMs != 0 && expiryMs < beforeMs)
+        let touchedMs = HybridTime(max(accepted, accepted ^ number(at: promise))).milliseconds
+        return !hasValue ? touchedMs : expiryMs == 0 ? .max : max(touchedMs, expiryMs)
     }
 
     /// Decodes the state. A large value comes out empty.

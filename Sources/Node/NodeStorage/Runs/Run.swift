@@ -71,7 +71,7 @@ struct Run: Sendable {
     /// Its disk space with the large values.
     var weight: Int { extent.diskBytes + content.valueBytes }
 
-    var memoryBytes: Int { (index?.encoded.count ?? 0) + (filter?.bytes ?? 0) }
+    var memoryBytes: Int { (index.map { $0.encoded.count + $0.lifetimes.bytes } ?? 0) + (filter?.bytes ?? 0) }
 
     /// False only when the run has no row for the key with this token.
     func mayContain(_ token: UInt64) -> Bool { filter?.mayContain(token) ?? true }
@@ -84,6 +84,7 @@ struct BlockIndex: Sendable {
     static let entryBytes = 12
 
     let encoded: [UInt8]
+    let lifetimes = BlockLifetimes()
 
     var count: Int { encoded.withUnsafeBytes { Int($0.half(0)) } }
 

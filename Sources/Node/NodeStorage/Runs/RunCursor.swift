@@ -68,6 +68,36 @@ struct RunCursor {
         row = block?[rowNumber]
     }
 
+    /// Moves past the blocks that hold only rows which were dead before a time, but not past the place of `limit`. Returns the number
+    /// of rows that it had to examine, which is about `countMax` at most. It skips nothing unless the run's index is in memory, because
+    /// each page would examine the same blocks again.
+    mutating func skipDeadBlocks(beforeMs: UInt64, upTo limit: UnsafeRawBufferPointer?, countMax: Int)
+        throws(StoreError) -> Int
+    {
+        guard let index = run.index, row != nil else { return 0 }
+        let (start, step) = (blockNumber, options.isDescending ? -1 : 1)
+        let end = limit.map(index.block) ?? (options.isDescending ? -1 : index.count)
+        var (number, examined) = (start, 0)
+        while (end - number) * step > 0, examined < countMax {
+            if index.lifetimes.aliveUntilMs(of: number) == nil {
+                try load(number)
+                guard let block else { break }
+                let untilMs = (0..<block.count).reduce(0) { max($0, block[$1].aliveUntilMs) }
+                index.lifetimes.record(aliveUntilMs: untilMs, of: number, among: index.count)
+                examined += block.count
+            }
+            guard index.lifetimes.aliveUntilMs(of: number) ?? .max < beforeMs else { break }
+            number += step
+        }
+        guard number != start else { return examined }
+        row = nil
+        guard (0..<index.count).contains(number) else { return examined }
+        try load(number)
+        rowNumber = options.isDescending ? block?.count ?? 0 : -1
+        try advance()
+        return examined
+    }
+
     /// The damage that the cursor has passed.
     var gap: RunGap? {
         index != nil && skippedBlocks.isEmpty ? nil : RunGap(run: run, index: index, blocks: skippedBlocks)
