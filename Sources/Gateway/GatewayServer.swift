@@ -77,6 +77,7 @@ package struct GatewayServer: Service {
             await withTaskGroup(of: Void.self) { tasks in
                 tasks.addTask { await services.context.attendance.run() }
                 tasks.addTask { await services.queueHistories.run(services.client) }
+                tasks.addTask { await services.client.sweepQueuesRegularly() }
                 for stream in services.streams { tasks.addTask { await stream.run() } }
                 if let audit = services.audit { tasks.addTask { await audit.run() } }
                 for work in services.extensions.flatMap(\.background) { tasks.addTask { await work() } }

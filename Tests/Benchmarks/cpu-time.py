@@ -45,6 +45,21 @@ with stormo.Client({url!r}) as client:
         count += 1
     print(count, time.process_time() - start)
 """
+PYTHON_JOBS = """
+import sys, time
+sys.path.insert(0, {source!r})
+import stormo
+with stormo.Client({url!r}) as client:
+    client.create_queue("jobs", "jobs", owns_topic=True)
+    count, end, start = 0, time.monotonic() + {seconds}, time.process_time()
+    while time.monotonic() < end:
+        if messages := client.receive("jobs", limit=10, wait=0):
+            client.ack("jobs", messages)
+            count += len(messages)
+        else:
+            client.publish_many("jobs", [stormo.NewRecord(1)] * 500)
+    print(count, time.process_time() - start)
+"""
 
 # A workload is a generator. It yields its command, receives the command's output and CPU time, and yields each process's µs per operation.
 
@@ -86,10 +101,10 @@ def http(method):
     return measure
 
 
-def python_puts(key):
+def python(program, key=None):
     def measure(cluster, seconds, _):
         source, before = str(HERE.parents[1] / "clients/python/src"), used(cluster)
-        text, _ = yield [sys.executable, "-c", PYTHON_PUTS.format(source=source, url=cluster.url, seconds=seconds, key=key)]
+        text, _ = yield [sys.executable, "-c", program.format(source=source, url=cluster.url, seconds=seconds, key=key)]
         count, client_seconds = text.split()
         yield per_operation(used(cluster) - before, client_seconds, count)
 
@@ -105,9 +120,10 @@ WORKLOADS = {
     "put-256": bench("kv put", 256, "--keys", 100_000),
     "cas-256": bench("kv cas", 256),
     "publish-1000": bench("topic publish", 1_000, "--batch", 1),
-    "python-own-key": python_puts("os.urandom(16).hex()"),
-    "python-default": python_puts("None"),
-    "python-no-key": python_puts("False"),
+    "python-own-key": python(PYTHON_PUTS, "os.urandom(16).hex()"),
+    "python-default": python(PYTHON_PUTS, "None"),
+    "python-no-key": python(PYTHON_PUTS, "False"),
+    "python-jobs": python(PYTHON_JOBS),
 }
 
 

@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
-"""Measures what a cluster's past costs: a listing among expired keys, and the memory that single publishes leave.
+"""Measures what a cluster's past costs: a listing among expired keys, and the memory that publishes and queues leave.
 
     Tests/Benchmarks/old-cluster.py .build/release/stormo listing
     Tests/Benchmarks/old-cluster.py .build/release/stormo publishes
+    Tests/Benchmarks/old-cluster.py .build/release/stormo queues
 
 The past is written over the wire protocol, where each publish is a producer of its own, as one with a write id is."""
 
@@ -32,7 +33,10 @@ from storage_kit import NODES
 
 sys.path.insert(0, str(HERE.parents[1] / "proto-spec"))
 protocol = importlib.import_module("stormo_client")
+sys.path.insert(0, str(HERE.parents[1] / "clients/python/src"))
+stormo = importlib.import_module("stormo")
 
+IDLE_SECONDS = 30
 LIVE_KEYS = 10
 PARTITIONS = 128
 # Longer than `node.operation-age-max`, after which a listing may omit a dead key, and than an eviction of producers takes.
@@ -85,7 +89,8 @@ def measure_listing(cluster, options):
         if first % 100_000 == 0:
             progress(f"{first:,} keys")
     time.sleep(SETTLE_SECONDS)
-    rows.append([f"among {options.keys:,} expired keys", listing_ms(cluster, 5)])
+    rows.append([f"the first among {options.keys:,} expired keys", listing_ms(cluster, 1)])
+    rows.append(["later ones", listing_ms(cluster, 3)])
     os.kill(cluster.pid(NODES[-1]), signal.SIGSTOP)
     try:
         cluster.wait_until(lambda: not cluster.is_healthy())
@@ -117,13 +122,42 @@ def measure_publishes(cluster, options):
     return [*rows, ["peak", largest_mib(cluster, "VmHWM")], [f"{SETTLE_SECONDS} s later", largest_mib(cluster, "VmRSS")]]
 
 
+def idle_row(cluster, title):
+    time.sleep(15)
+    pids = [cluster.pid(node) for node in NODES]
+    before = cpu_seconds(pids)
+    time.sleep(IDLE_SECONDS)
+    idle_ms = 1000 * (cpu_seconds(pids) - before) / IDLE_SECONDS / len(NODES)
+    with contextlib.closing(cluster.connect()) as connection:
+        connection.request("GET", "/stats")
+        nodes = [node["stats"] for node in json.load(connection.getresponse())["nodes"]]
+    buffers = max(node["storage_memtable_bytes"] + node["storage_cache_bytes"] for node in nodes)
+    return [title, largest_mib(cluster, "RssAnon"), number(buffers / 2**20), number(idle_ms)]
+
+
+def measure_queues(cluster, options):
+    rows = [["lives of queues", "MiB of the largest node", "its memtables and key cache", "idle CPU ms per second"]]
+    with stormo.Client(cluster.url) as client:
+        for life in range(1, options.lives + 1):
+            name = f"q{life}"
+            client.create_queue(name, name, owns_topic=True)
+            client.publish(name, 1)
+            client.ack(name, client.receive(name, wait=10))
+            client.delete_queue(name)
+            if life % 1000 == 0:
+                rows.append(idle_row(cluster, f"{life:,}"))
+                progress(", ".join(rows[-1]))
+    return rows
+
+
 def main():
-    measurements = {"listing": measure_listing, "publishes": measure_publishes}
+    measurements = {"listing": measure_listing, "publishes": measure_publishes, "queues": measure_queues}
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("program", type=absolute)
     parser.add_argument("measurement", choices=measurements)
     parser.add_argument("--keys", type=positive, default=1_000_000, help="keys that expire")
     parser.add_argument("--publishes", type=positive, default=10_000, help="publishes to each partition")
+    parser.add_argument("--lives", type=positive, default=3000, help="queues that are created, used and deleted")
     parser.add_argument("--memory", default="256MiB", help="each node's budget")
     options = parser.parse_args()
     with local_cluster(options.program, "--apps", "none", STORMO_NODE_MEMORY=options.memory) as cluster:

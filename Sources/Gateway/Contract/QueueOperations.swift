@@ -218,7 +218,7 @@ extension Operation {
 
     static let deleteQueue = Operation(
         "deleteQueue", .queues,
-        "Deletes a queue. Its dead letters stay, and so does its topic unless the queue owns it.",
+        "Deletes a queue. Its open dead letters stay, and so does its topic unless the queue owns it.",
         details: "A client with grants also needs `write` for an owned topic.", parameters: [queueName],
         answers: [.empty("it was deleted or did not exist"), invalidQueue])
 

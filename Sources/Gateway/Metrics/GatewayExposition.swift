@@ -126,6 +126,13 @@ enum GatewayExposition {
             guard let ms = queue.ready == 0 ? 0 : queue.oldestReadyAgeMs else { continue }
             out.sample(age, [("queue", queue.name)], Double(ms) / 1_000)
         }
+        let unsettled = "stormo_queue_oldest_unsettled_age_seconds"
+        out.begin(unsettled, .gauge, "Age of a queue's oldest ready, in-flight or delayed message; 0 if it has none.")
+        for queue in queues {
+            if let ms = queue.oldestUnsettledAgeMs {
+                out.sample(unsettled, [("queue", queue.name)], Double(ms) / 1_000)
+            }
+        }
         let used = "stormo_queue_retention_used_ratio"
         out.begin(used, .gauge, "Share of its topic's retention that a queue's oldest waiting message has used.")
         for queue in queues {

@@ -29,6 +29,7 @@ package enum JournalEntry: Hashable, Sendable {
     case append(PartitionID, [RecordBatch])
     /// Batches of a partition's log without the records that compaction has taken, each in the place of the one that has
     /// the same ends and epoch. One that finds none is skipped. The repair of a damaged batch is such an entry too.
+    /// A gap takes the place of all batches that it covers.
     case compact(PartitionID, [RecordBatch])
     /// Everything from `from` on is cut off a partition's log.
     case truncate(PartitionID, from: Offset)

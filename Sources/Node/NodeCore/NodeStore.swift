@@ -40,7 +40,7 @@ package protocol NodeStore: AnyObject {
     func registers(_ query: RegisterQuery) throws(StoreError) -> RegisterPage
 
     /// Batches of a partition from the one that holds `from` on, in order: at least one when there is any, then at most
-    /// those that stay within `bytesMax` and begin below `limit`. They may end before a damaged one.
+    /// those that stay within `bytesMax` and begin below `limit`. They may end before a damaged one. A gap is clipped to begin at `from`.
     func batches(_ partition: PartitionID, from: Offset, limit: Offset, bytesMax: Int) throws(StoreError)
         -> [RecordBatch]
 
@@ -153,6 +153,9 @@ package struct BatchMark: Hashable, Sendable {
             base: batch.baseOffset, end: batch.endOffset, appendedMs: batch.appendedMs, producerID: batch.producerID,
             sequence: batch.sequence)
     }
+
+    /// See `RecordBatch.isGap`.
+    package var isGap: Bool { RecordBatch.isGap(producerID: producerID, sequence: sequence) }
 
     /// What it says about its producer; nil without one.
     package var position: ProducerPosition? {

@@ -170,7 +170,7 @@ private struct Recovery {
     func recoveredLogs(_ index: LogIndexReader) throws(SQLiteError) -> [RecoveredLog] {
         var recovered: [RecoveredLog] = []
         for (partition, log) in logs.logs.sorted(by: { $0.key < $1.key }) {
-            var bytes = log.recent.reduce(UInt64(0)) { $0 + UInt64($1.batch.encodedCount) }
+            var bytes = log.recentBytes(from: 0, limit: .max)
             if let stored = stored[partition], log.generation == 0 {
                 let isWhole =
                     memtable.logs[partition]?.cutFrom ?? .max == .max

@@ -93,13 +93,24 @@ extension StorageEngine {
         guard let log = logs.logs[partition] else { return [] }
         let from = max(from, log.facts.firstOffset)
         guard from < min(limit, log.endOffset) else { return [] }
+        var batches = log.compacted.applied(
+            to: try storedBatches(partition, log, from: from, limit: limit, bytesMax: bytesMax))
+        // A reader thread that sees a flushed gap before this thread does leaves it out, if it reaches into `recent`.
+        if batches.isEmpty, let gap = log.compacted.gap(holding: from) { batches = [gap] }
+        if batches.first?.isGap == true { batches[0] = batches[0].clipped(from: from) }
+        return batches
+    }
+
+    private func storedBatches(
+        _ partition: PartitionID, _ log: LogState, from: Offset, limit: Offset, bytesMax: Int
+    ) throws(StoreError) -> [RecordBatch] {
         var batches: [RecordBatch] = []
         var left = bytesMax
         do throws(StoreError) {
             if let query = filedBatches(partition, from: from, limit: limit, bytesMax: bytesMax),
                 case .batches(let found, let isAll) = try data(.batches(query))
             {
-                batches = log.compacted.isEmpty ? found : found.map(log.present)
+                batches = found
                 guard isAll else { return batches }
                 for batch in batches { left -= batch.encodedCount }
             }
@@ -118,7 +129,15 @@ extension StorageEngine {
 
     /// See `NodeStore`.
     package func find(_ search: LogSearch, in partition: PartitionID, limit: Offset) throws(StoreError) -> BatchMark? {
-        guard let log = logs.logs[partition] else { return nil }
+        guard let log = logs.logs[partition], let mark = try findStored(search, in: partition, log, limit: limit) else {
+            return nil
+        }
+        return log.compacted.gap(holding: mark.base).map { BatchMark($0) } ?? mark
+    }
+
+    private func findStored(_ search: LogSearch, in partition: PartitionID, _ log: LogState, limit: Offset)
+        throws(StoreError) -> BatchMark?
+    {
         if let read = filedSearch(search, in: partition, limit: limit), case .find(let found?) = try data(read) {
             return found
         }

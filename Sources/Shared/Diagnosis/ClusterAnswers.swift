@@ -21,6 +21,8 @@ package struct ClusterAnswers: Sendable {
     package var queues: [QueueInfo]? = []
     /// All consumer groups, if they were asked for; nil when they are not known.
     package var groups: [GroupState]? = []
+    /// See `ClusterContents.groupsIdleMs`.
+    package var groupsIdleMs: [String: UInt64] = [:]
     /// The nodes that did not report on their partitions in time.
     package var lateNodes: Set<NodeID> = []
     /// The backup whose restore has not ended; nil when there is none, or when that is not known.
@@ -56,6 +58,7 @@ package struct ClusterAnswers: Sendable {
         self.peers = await peers
         let contents = await listed
         (topics, queues, groups, lateNodes) = (contents.topics, contents.queues, contents.groups, contents.lateNodes)
+        groupsIdleMs = contents.groupsIdleMs
         unfinishedRestore = await restore
         topicsBeingRestored = await restoredTopics ?? []
         self.backups = await backups

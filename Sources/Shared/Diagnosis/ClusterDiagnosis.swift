@@ -244,7 +244,7 @@ package struct ClusterDiagnosis {
         notes += UnfinishedUpgrade(answers).notes + ClusterTimeHealth(answers).notes + SlowLinks(answers).notes
         notes += StoredDamage(answers, labels).notes
         notes += KeyStorageHealth(answers).notes + TrailingNodes(answers.statistics).notes(in: answers.cluster)
-        notes += BackupHealth(answers.backups).notes
+        notes += BackupHealth(answers.backups).notes + IdleGroups(answers).notes
         for member in members {
             func statistic(_ statistic: Statistic) -> UInt64 { self.statistic(statistic, of: member.id) }
             let label = labels[member.id]

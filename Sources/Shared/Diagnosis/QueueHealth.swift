@@ -8,7 +8,7 @@ package struct QueueHealth {
     private static let behindMs: UInt64 = 60_000
     /// The share of the retention from which a waiting message is a problem.
     private static let retentionUsedMax = 0.75
-    /// The age from which a backlog gets a note, in milliseconds. It keeps all later records of an owned partition on disk.
+    /// The age from which a backlog gets a note, in milliseconds.
     private static let oldBacklogMs: UInt64 = 86_400_000
     /// The queues without a worker that get a note of their own.
     private static let unattendedNamedMax = 5
@@ -80,8 +80,12 @@ package struct QueueHealth {
     }
 
     private static func oldBacklog(of queue: QueueInfo) -> String? {
-        guard let ageMs = queue.oldestReadyAgeMs, ageMs >= oldBacklogMs else { return nil }
-        return "the oldest ready message of queue '\(queue.name)' has waited for \(Text.duration(ms: ageMs))"
+        if let ageMs = queue.oldestReadyAgeMs, ageMs >= oldBacklogMs {
+            return "the oldest ready message of queue '\(queue.name)' has waited for \(Text.duration(ms: ageMs))"
+        }
+        guard let ageMs = queue.oldestUnsettledAgeMs, ageMs >= oldBacklogMs else { return nil }
+        return
+            "a message of queue '\(queue.name)' is still delayed or in flight after \(Text.duration(ms: ageMs)): see 'stormo queue peek'"
     }
 
     private static func isLosing(_ queue: QueueInfo) -> Bool {

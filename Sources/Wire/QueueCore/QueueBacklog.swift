@@ -12,6 +12,8 @@ package struct QueueBacklog: Hashable, Sendable {
     package private(set) var firstReady: Offset?
     /// The same among the messages that have no copy, and so depend on the topic's retention.
     package private(set) var firstExposed: Offset?
+    /// The offset of the oldest message that is not settled or lost. Shelves count only in a queue that owns its topic.
+    package private(set) var firstUnsettled: Offset?
     /// Whether new records wait because the window is full.
     package let isStalled: Bool
     /// The unsettled messages before `QueueState.next`.
@@ -29,7 +31,9 @@ package struct QueueBacklog: Hashable, Sendable {
         }
         let unseen = QueueState.Entry(
             offset: state.next, count: log.upperBound - min(log.upperBound, state.next), phase: .blocked)
+        if policy.ownsTopic { firstUnsettled = state.shelves.map(\.firstOffset).min() }
         for var entry in state.window + [unseen] {
+            defer { if entry.count > 0 { firstUnsettled = min(firstUnsettled ?? .max, entry.offset) } }
             if entry.isHeld(atMs: nowMs) {
                 inFlight += 1
                 continue

@@ -50,6 +50,7 @@ package struct QueueDeal: Sendable {
         self.nowMs = nowMs
         guard !claims.isEmpty, !policy.isPaused else { return }
         state.unshelve(from: records.shelves, policy, nowMs: nowMs)
+        state.yieldPlaces(logEnd: records.highWatermark, policy, nowMs: nowMs)
         let wasFull = state.window.count >= policy.windowMax
         // A worker may have a later record of a ready message's key: the rest of its run, or one that a redrive has come before.
         if policy.isOrdered, state.lastShelfID != 0 || policy.ownsTopic && !QueueMutation.queueRunFreesKey.isOn {
@@ -201,7 +202,10 @@ package struct QueueDeal: Sendable {
         }
     }
 
-    private var canAdmit: Bool { (hasRoom || admissionsOwed > 0) && window.count < policy.windowMax }
+    private var canAdmit: Bool {
+        admissionsOwed > 0
+            ? window.count < policy.windowMax + policy.overflowMax : hasRoom && window.count < policy.windowMax
+    }
 
     private mutating func admit(_ item: QueueRecords.Item, _ state: QueueState, _ records: QueueRecords) {
         let entry = QueueState.Entry(offset: item.offset, keyHash: policy.hash(of: item.record.key), phase: .blocked)

@@ -50,6 +50,8 @@ package enum QueueMutation: String, CaseIterable, Sendable {
     case queueFreesUnsettled
     /// An owned log is freed of a message that is on a shelf.
     case queueFreesShelved
+    /// A shelf of laggards also takes messages without copies.
+    case queueShelfPassesForCopied
     /// An owning queue calls the ack of an earlier delivery stale, so a job that always runs too long never ends.
     case queueRefusesEarlierReceipt
     /// An ordered queue takes such an ack, and so frees a key whose message is with another worker.

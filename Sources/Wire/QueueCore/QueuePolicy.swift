@@ -39,6 +39,8 @@ package struct QueuePolicy: Hashable, Sendable {
     package var copyAfterMs: UInt64?
     /// How long a copy outlasts its message's delay, at least, even if the message is settled.
     package var copyKeptMs = 7 * dayMs
+    /// How many later messages must be settled before a laggard gets a copy. Nil if a copy would free nothing.
+    package var lagMin: UInt64?
     /// Whether the topic is not compacted. A gap in its log is then that of a restore, whose backup lacked those records.
     package var countsGapsAsLost = false
     /// When a restore of the topic ended, or 0. Receipts from before may name offsets that other messages have now.
@@ -58,6 +60,14 @@ package struct QueuePolicy: Hashable, Sendable {
         countsGapsAsLost = true
         copyAfterMs = topic.retentionBytes > 0 ? 0 : topic.retentionMs > 0 ? topic.retentionMs / 1_000 : nil
     }
+
+    /// Permits copies of laggards. Under a retention they would outlast the limit that the topic's user has set.
+    package mutating func copyLaggards(in topic: TopicConfiguration) {
+        lagMin = ownsTopic && topic.keepsEverything ? 100 : nil
+    }
+
+    /// Entries beyond `windowMax`, for the new records that deliveries of failing messages admit.
+    var overflowMax: Int { max(1, windowMax / 8) }
 
     /// The expiry of the copy of a message that is ready at `dueMs`. It is rounded, so that retries and clients share one copy.
     package func copyExpiryMs(dueMs: UInt64) -> UInt64 {
@@ -89,6 +99,8 @@ package struct QueuePolicy: Hashable, Sendable {
 
     /// Returns the copy that an entry needs in order to outlast the delay of `cause`: itself, or an earlier record of its key.
     func copy(of entry: QueueState.Entry, delayedBy cause: QueueState.Entry, nowMs: UInt64) -> QueueCopy? {
+        // No worker has asked for the delay of a message that has only yielded, so the retention still ends it.
+        guard !cause.hasYielded || cause.copyExpiryMs != 0 else { return nil }
         guard let copyAfterMs, cause.dueMs > nowMs, cause.dueMs - nowMs > copyAfterMs / UInt64(max(1, cause.attempt)),
             entry.copyExpiryMs < cause.dueMs + copyKeptMs, !QueueMutation.queueDelayWithoutCopy.isOn
         else { return nil }

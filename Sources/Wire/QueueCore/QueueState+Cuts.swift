@@ -23,10 +23,11 @@ extension QueueState {
     /// Declares that the position was taken from a log with these cuts: by a creation, a seek or a restore.
     package mutating func adopt(_ cuts: LogCuts) { cutEpoch = cuts.epoch }
 
-    /// Every record that the log has before this offset is settled, whether or not the state has followed the cuts.
-    package func settledEnd(after cuts: LogCuts) -> Offset {
-        RecoveryMutation.primaryFreesByOldPosition.isOn
-            ? settledEnd : min(settledEnd, cuts.end(since: cutEpoch) ?? .max)
+    /// The queue needs no record that the log has before this offset, whether or not the state has followed the cuts. Version 0.4.0
+    /// wrote copies that expire, so those of a topic with a retention free nothing.
+    package func unneededEnd(in topic: TopicConfiguration, after cuts: LogCuts) -> Offset {
+        let end = topic.keepsEverything ? copiedEnd : settledEnd
+        return RecoveryMutation.primaryFreesByOldPosition.isOn ? end : min(end, cuts.end(since: cutEpoch) ?? .max)
     }
 
     /// Whether the token of an earlier delivery is certainly that of the message which has its offset now.

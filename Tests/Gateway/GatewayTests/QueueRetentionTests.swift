@@ -32,7 +32,7 @@ import Wire
                 .copy(offset: 0, expiryMs: 1), .copy(offset: 0, expiryMs: 1 << 50), .copy(offset: 1, expiryMs: 1),
             ]
             try await queue.partition(0).store(copies.map { ($0, [1]) })
-            await CopySweep(queue).run()
+            try await clients.a.sweepQueues(nowMs: clients.a.router.nowMs)
             #expect(try await queue.partition(0).load(copies).map { $0.1 != nil } == [false, true, true])
             let stored = try await clients.a.scanAll(prefix: QueueAttachment.prefix(of: "q").description)
             #expect(stored.allSatisfy { $0.cell.expiryMs == nil })

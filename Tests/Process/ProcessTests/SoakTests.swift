@@ -17,13 +17,21 @@ extension ProcessTests {
         func `all kinds of work keep their promises under faults and recoveries`(faults: String, seconds: Int)
             async throws
         {
+            try await soak(["--seconds", "\(seconds)", "--faults"] + faults.split(separator: " ").map(String.init))
+        }
+
+        @Test(
+            .enabled(if: hasPython, "no Python environment: run `make test-tools`"),
+            .enabled(if: Namespaces.obstacle == nil, "this machine gives no namespaces"))
+        func `deleted data leaves nothing after a month, also on a node that was absent`() async throws {
+            try await soak(["--month"])
+        }
+
+        private func soak(_ arguments: [String]) async throws {
             let script = "\(Self.project)/Tests/Process/Soak/soak.py"
             // Python finds its environment by its first argument, which `env` sets to the whole path.
             let command =
-                [
-                    "/usr/bin/env", Self.python, "-B", script, StormoProcess.binary, "--seed", "119", "--seconds",
-                    "\(seconds)", "--faults",
-                ] + faults.split(separator: " ").map(String.init)
+                ["/usr/bin/env", Self.python, "-B", script, StormoProcess.binary, "--seed", "119"] + arguments
             let output = try await runCommand(command, in: TestDirectory(), within: 590)
             #expect(output.contains("verdict: PASSED"), "\(output)")
         }

@@ -81,7 +81,7 @@ class Server(Process):
 
     def __init__(self, name, folder, address, command, **variables):
         self.address, self._host = address, folder / f"{name}.host"
-        self._host.write_bytes(socket.inet_aton(address) + bytes(8))
+        self._host.write_bytes(socket.inet_aton(address) + bytes(12))
         super().__init__(name, folder, command, LD_PRELOAD=folder / "host.so", SOAK_HOST=self._host, **variables)
 
     def clock_offset(self, seconds):
@@ -89,6 +89,9 @@ class Server(Process):
 
     def sync_delay(self, milliseconds):
         return self._host_field(8, milliseconds)
+
+    def slept(self, seconds):
+        return self._host_field(12, seconds)
 
     @contextlib.contextmanager
     def _host_field(self, offset, value):

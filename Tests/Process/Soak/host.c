@@ -17,6 +17,7 @@ struct host {
     in_addr_t address;
     int32_t clock_offset_s;
     int32_t sync_delay_ms;
+    int32_t slept_s;
 };
 
 // The allocator reads the clock before any constructor has run.
@@ -33,7 +34,8 @@ __attribute__((constructor)) static void map_host(void) {
 
 int clock_gettime(clockid_t clock, struct timespec *time) {
     int result = system_clock ? system_clock(clock, time) : syscall(SYS_clock_gettime, clock, time);
-    if (result == 0 && (clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE)) time->tv_sec += host->clock_offset_s;
+    if (result == 0 && (clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE)) time->tv_sec += host->clock_offset_s + host->slept_s;
+    if (result == 0 && clock == CLOCK_BOOTTIME) time->tv_sec += host->slept_s;
     return result;
 }
 

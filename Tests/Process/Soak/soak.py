@@ -23,6 +23,7 @@ sys.path.insert(0, PACKAGE)
 
 from evidence import say
 from faults import KINDS
+from month import Month
 from run import LOADS, ROUND_SECONDS, Run
 
 TOOLS = {"haproxy": "haproxy", "nft": "nftables", "ip": "iproute2", "unshare": "util-linux"}
@@ -43,6 +44,7 @@ def parse_options():
     parser.add_argument("--faults", nargs="+", choices=KINDS, default=list(KINDS), metavar="KIND", help=", ".join(KINDS))
     parser.add_argument("--loads", nargs="+", choices=LOADS, default=list(LOADS), metavar="LOAD", help=", ".join(LOADS))
     parser.add_argument("--scale", type=positive, default=1, help="multiplies the records, jobs and timers of each request")
+    parser.add_argument("--month", action="store_true", help="instead of faults, checks what deleted data leaves after a month")
     options = parser.parse_args()
     options.faults = list(dict.fromkeys(options.faults))
     if not os.access(options.program, os.X_OK):
@@ -72,7 +74,7 @@ def run_isolated():
 
 async def perform(options, folder):
     say(f"seed {options.seed}")
-    run, began = Run(options, folder), time.monotonic()
+    run, began = (Month if options.month else Run)(options, folder), time.monotonic()
     try:
         await run.perform()
     except Exception:  # noqa: BLE001 (the data is kept after any failure)

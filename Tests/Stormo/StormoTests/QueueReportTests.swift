@@ -56,6 +56,19 @@ import Wire
         #expect(try findings(queue(dead: 1, lost: 4)) == ([], notes))
     }
 
+    @Test func `an old message that is not ready is a note`() throws {
+        var stuck = queue()
+        stuck.partitions[0].oldestUnsettledAgeMs = 2 * 86_400_000
+        #expect(try findings(stuck).notes.map { $0.contains("still delayed or in flight") } == [true])
+    }
+
+    @Test func `only groups that were idle for thirty days are named`() {
+        var answers = ClusterAnswers(cluster: ClusterState(name: "c", answeredBy: NodeID(1), ring: nil, members: []))
+        answers.groupsIdleMs = ["old\n": 30 * 86_400_000, "monthly": 29 * 86_400_000]
+        let note = #"1 consumer group has had no member for 30 days ("old\n"): 'stormo group delete NAME' removes one"#
+        #expect(StatusReport(answers).notes.contains(note))
+    }
+
     @Test func aStallIsANote() throws {
         var stalled = queue(ready: 9)
         stalled.partitions[0].isStalled = true

@@ -145,7 +145,7 @@ export async function describeQueue(this: Connected, queue: string, { signal, ti
   return await this.session.limited({ timeout }).call("GET", pathOf(queue), "read", { signal }) as Queue;
 }
 
-/** Deletes a queue. Its dead letters stay, and so does its topic unless the queue owns it. */
+/** Deletes a queue. Its open dead letters stay, and so does its topic unless the queue owns it. */
 export async function deleteQueue(this: Connected, queue: string, options?: Timed): Promise<void> {
   await this.session.limited(options).call("DELETE", pathOf(queue), "keyed");
 }

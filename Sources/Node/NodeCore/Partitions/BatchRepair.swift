@@ -196,11 +196,11 @@ extension PartitionReplicas {
         -> [RecordBatch]
     {
         var run: [RecordBatch] = []
-        for copy in copies {
+        for whole in copies where whole.isIntact {
+            let copy = repair.damagedPart(of: whole)
             let offset = max(copy.baseOffset, log.facts.firstOffset)
             guard offset < copy.endOffset, copy.endOffset <= log.end, repair.isDamaged(offset),
-                log.epoch(at: offset) == copy.epoch, run.last?.endOffset ?? copy.baseOffset == copy.baseOffset,
-                copy.isIntact
+                log.epoch(at: offset) == copy.epoch, run.last?.endOffset ?? copy.baseOffset == copy.baseOffset
             else { continue }
             run.append(copy)
         }

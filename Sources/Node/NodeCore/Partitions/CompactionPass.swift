@@ -19,6 +19,8 @@ struct CleanPart {
     var marker: Marker?
     /// When the pass that made it so has ended, in milliseconds since 1970.
     var madeMs: UInt64 = 0
+    /// The append time of its first batch that is still too young to join a gap.
+    var unjoinedMs: UInt64?
 }
 
 /// One way through a partition's log: first over what came since the last one, for the newest record of each key, then over
@@ -43,6 +45,10 @@ final class CompactionPass {
     private(set) var keyBytes = 0
     /// The first deletion marker that stays.
     var marker: CleanPart.Marker?
+    /// See `CleanPart.unjoinedMs`.
+    private(set) var unjoinedMs: UInt64?
+    /// The batch before `next`, as the pass has left it.
+    private var previous: RecordBatch?
 
     // What a key takes beside its bytes: its place in the table and the header of its array.
     private static let entryBytes = 96
@@ -64,6 +70,17 @@ final class CompactionPass {
             guard let key = outline.key else { continue }
             if newest.updateValue(outline.offset, forKey: key) == nil { keyBytes += key.count + Self.entryBytes }
         }
+    }
+
+    /// Takes the next batch as the pass leaves it. Returns the gap that replaces it and the previous one, if they can be joined.
+    func join(_ batch: RecordBatch, appendedBeforeMs: UInt64) -> RecordBatch? {
+        guard let gap = exchange(&previous, with: batch)?.joined(with: batch) else { return nil }
+        guard batch.appendedMs < appendedBeforeMs else {
+            unjoinedMs = unjoinedMs ?? batch.appendedMs
+            return nil
+        }
+        previous = gap
+        return gap
     }
 
     /// Whether a newer record of its key stands below the end.

@@ -239,7 +239,7 @@ extension PartitionReplicas {
             return load(id, &context)
         }
         if Mutation.electedDropsTail.isOn, log.facts.highWatermark < log.end {
-            _ = log.truncate(to: max(log.facts.highWatermark, log.facts.firstOffset), bytes: 0)
+            log.truncate(to: max(log.facts.highWatermark, log.facts.firstOffset), bytes: 0)
             _ = context.store.apply(.truncate(id, from: log.end))
         }
         log.facts.epoch = configuration.epoch

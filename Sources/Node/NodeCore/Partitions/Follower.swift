@@ -92,9 +92,9 @@ extension PartitionReplicas {
     }
 
     private mutating func match(
-        _ append: Append, from node: NodeID, _ partition: Partition, _ context: inout NodeContext
+        _ shipped: Append, from node: NodeID, _ partition: Partition, _ context: inout NodeContext
     ) {
-        guard let found = partition.log?.match(append) else { return }
+        guard let append = partition.log?.aligned(shipped), let found = partition.log?.match(append) else { return }
         guard case .agrees(let truncateTo, let from) = found else {
             if case .differs(let tryAt) = found {
                 answer(append, to: node, partition, matched: false, end: tryAt, &context)
@@ -102,10 +102,18 @@ extension PartitionReplicas {
             return
         }
         if let truncateTo {
+            let search = StoreRead.find(.holding(truncateTo), partition.id, limit: partition.log?.end ?? 0)
             guard !refuseIfBelowCommitted(truncateTo, append, partition, &context),
                 context.areLoaded(
-                    readsToCut(partition, at: truncateTo, context), orPark: .message(.append(append), from: node))
+                    [search] + readsToCut(partition, at: truncateTo, context),
+                    orPark: .message(.append(shipped), from: node))
             else { return }
+            // Only an unclean election cuts a gap, and the records that it stands for are then the newest again.
+            do throws(StoreError) {
+                if try mark(across: truncateTo, in: partition, &context)?.isGap == true {
+                    return copyAgain(partition, for: append, from: node, because: "its compacted part is cut", &context)
+                }
+            } catch { return }
             cut(partition, at: truncateTo, for: append, &context)
         }
         let fresh = append.batches[from...]
@@ -115,13 +123,8 @@ extension PartitionReplicas {
                 return answer(append, to: node, partition, matched: false, end: partition.log?.end ?? 0, &context)
             }
             if mayLackMarkers(partition, fresh, epoch: append.epoch) {
-                dropLog(
-                    partition.id,
-                    because: "it may lack deletions that were compacted away; it is copied again from the primary",
-                    livesOn: true, &context)
-                partition.follower?.leader = node
-                counters.replicasRecopied += 1
-                return answer(append, to: node, partition, matched: false, end: 0, &context)
+                let reason = "it may lack deletions that were compacted away"
+                return copyAgain(partition, for: append, from: node, because: reason, &context)
             }
             if first.baseOffset == partition.log?.facts.firstOffset { partition.follower?.copiedIn = append.epoch }
             for batch in fresh { partition.log?.append(batch) }
@@ -137,6 +140,16 @@ extension PartitionReplicas {
         }
         let end = Mutation.acknowledgesEnd.isOn ? partition.log?.end ?? matchedEnd : matchedEnd
         answer(append, to: node, partition, matched: true, end: end, &context)
+    }
+
+    private mutating func copyAgain(
+        _ partition: Partition, for append: Append, from node: NodeID, because reason: String,
+        _ context: inout NodeContext
+    ) {
+        dropLog(partition.id, because: "\(reason); it is copied again from the primary", livesOn: true, &context)
+        partition.follower?.leader = node
+        counters.replicasRecopied += 1
+        answer(append, to: node, partition, matched: false, end: 0, &context)
     }
 
     /// Whether the batches stand one behind the other, and no number is so large that one more would not fit.
@@ -164,7 +177,9 @@ extension PartitionReplicas {
         guard context.areLoaded([search, size(below: first)], orPark: step) else { return false }
         // The primary's first offset is where one of its batches begins or its log ends: a batch across it is another
         // one's and was never committed, and what stands behind it neither. Nothing is cut after a failed read.
-        let cutAt = start(ofBatchAt: first, in: partition, &context).flatMap { $0 < first ? $0 : nil }
+        // A gap is the exception, because this replica may have joined batches that the primary has not.
+        let held = try? mark(across: first, in: partition, &context)
+        let cutAt = held?.isGap == false ? held?.base : nil
         if let cutAt {
             let reads = [search, size(below: first), size(below: cutAt)] + readsToCut(partition, at: cutAt, context)
             guard context.areLoaded(reads, orPark: step) else { return false }

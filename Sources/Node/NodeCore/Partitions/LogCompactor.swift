@@ -32,8 +32,8 @@ private enum CompactionError: Error, CustomStringConvertible {
 }
 
 /// Every replica compacts its own copy, and only below the high watermark that it knows: what stands there is on every
-/// replica that may ever be primary, so nothing has to be agreed. Offsets, ends, epochs and the numbers of producers stay;
-/// records without a key stay too.
+/// replica that may ever be primary, so nothing has to be agreed. Offsets, epochs and records without a key stay. An
+/// emptied batch keeps its ends and its producer until it joins a gap.
 ///
 /// A deletion marker, a record with a key and no value, takes the older records of its key away like any other. It goes
 /// itself when it is old enough and every replica of the partition has it on disk, and only at the primary, which knows
@@ -106,6 +106,11 @@ extension PartitionReplicas {
         {
             return dirty
         }
+        if let unjoinedMs = clean.unjoinedMs, context.wallMs >= clean.madeMs + limits.emptiedBatchAgeMs / 4,
+            unjoinedMs < joinedBeforeMs(in: partition, context)
+        {
+            return dirty
+        }
         // A pass reads the whole log: not one for every marker.
         guard let marker = clean.marker, isDue(marker, in: partition, context),
             isEverywhere(marker.offset, partition, context),
@@ -153,13 +158,22 @@ extension PartitionReplicas {
     ) throws(CompactionError) {
         var changed: [RecordBatch] = []
         var saved = 0
+        let beforeMs = joinedBeforeMs(in: partition, context)
         var isOver = true
         for batch in try slice(of: pass, below: end, context) {
             isOver = batch.endOffset > end
             if isOver { break }
-            if let compacted = try thinned(batch, partition, pass, &context) {
+            let compacted = try thinned(batch, partition, pass, &context)
+            if let compacted {
                 saved += batch.encodedCount - compacted.encodedCount
                 changed.append(compacted)
+            }
+            // The stored gap may begin before the log does.
+            let isClipped = batch.isGap && batch.baseOffset > 0 && batch.baseOffset == log.facts.firstOffset
+            if !isClipped, let gap = pass.join(compacted ?? batch, appendedBeforeMs: beforeMs) {
+                while changed.last.map(gap.covers) == true { changed.removeLast() }
+                saved += RecordBatch.headerBytes
+                changed.append(gap)
             }
             pass.next = batch.endOffset
         }
@@ -169,6 +183,16 @@ extension PartitionReplicas {
             counters.bytesCompacted += UInt64(max(0, saved))
         }
         if isOver || pass.next >= end { finish(pass, partition, log, end, &context) }
+    }
+
+    /// The append time before which emptied batches become gaps. A replica of an earlier release could not follow a log with gaps,
+    /// and the batches of a recent restore are older than their producer.
+    private func joinedBeforeMs(in partition: Partition, _ context: NodeContext) -> UInt64 {
+        let peers = context.peers
+        guard !partition.keepsMarkers,
+            context.ring?.members.allSatisfy({ $0.id == peers.own || peers.has(.sixthRelease, at: $0.id) }) == true
+        else { return 0 }
+        return context.recordAges.cutoffMs(ageMs: limits.emptiedBatchAgeMs, atMs: context.wallMs)
     }
 
     /// A batch without what may go; nil when all of it stays.
@@ -211,7 +235,8 @@ extension PartitionReplicas {
         let beyond = bytes(of: partition.id, from: end, limit: log.end, &context)
         let all = partition.log?.bytes ?? 0
         partition.clean = CleanPart(
-            logID: pass.logID, end: end, bytes: all - min(all, beyond), marker: pass.marker, madeMs: context.wallMs)
+            logID: pass.logID, end: end, bytes: all - min(all, beyond), marker: pass.marker, madeMs: context.wallMs,
+            unjoinedMs: pass.unjoinedMs)
     }
 
     /// The batches that one tick works on: what is packed well is much work.

@@ -40,6 +40,14 @@ final class LogRepair {
         RangeSet(offsets).subtracting(damaged).ranges.first
     }
 
+    /// Clips a gap to the first damaged batches that it covers.
+    func damagedPart(of copy: RecordBatch) -> RecordBatch {
+        guard copy.isGap, let range = damaged.ranges.first(where: { $0.upperBound > copy.baseOffset }) else {
+            return copy
+        }
+        return copy.clipped(from: range.lowerBound, below: range.upperBound)
+    }
+
     func addDamage(_ offsets: Range<Offset>, nowMs: UInt64) {
         guard damaged.ranges.count < limits.damagedRangesMax else { return }
         if damaged.isEmpty { progressMs = nowMs }

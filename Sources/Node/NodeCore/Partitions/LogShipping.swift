@@ -150,13 +150,23 @@ extension PartitionReplicas {
     /// The nearest offset at or below one at which no batch is cut in two: what a follower acknowledges is made of batches,
     /// and so the high watermark is. Nil when the log cannot be read.
     func start(ofBatchAt offset: Offset, in partition: Partition, _ context: inout NodeContext) -> Offset? {
-        guard let log = partition.log, offset < log.end else { return offset }
+        do throws(StoreError) { return try mark(across: offset, in: partition, &context)?.base ?? offset } catch {
+            return nil
+        }
+    }
+
+    /// The batch that begins before an offset and ends after it. A failed read is reported.
+    func mark(across offset: Offset, in partition: Partition, _ context: inout NodeContext) throws(StoreError)
+        -> BatchMark?
+    {
+        guard let log = partition.log, offset < log.end else { return nil }
         do throws(StoreError) {
-            let mark = try context.store.find(.holding(offset), in: partition.id, limit: log.end)
-            return min(offset, mark?.base ?? offset)
+            return try context.store.find(.holding(offset), in: partition.id, limit: log.end).flatMap {
+                $0.base < offset ? $0 : nil
+            }
         } catch {
             reportFailure(to: "look into", partition.id, error, &context)
-            return nil
+            throw error
         }
     }
 

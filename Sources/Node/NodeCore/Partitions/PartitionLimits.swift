@@ -58,6 +58,9 @@ extension CoreLimits {
         package var compactionLookMs: UInt64 = 1_000
         /// How long compaction leaves a partition alone that it could not read, in milliseconds.
         package var compactionRetryPauseMs: UInt64 = 60_000
+        /// How long a batch that compaction has emptied keeps its header, in milliseconds. A new replica learns the producers from
+        /// the headers, so it is at least `producerAgeMaxMs`.
+        package var emptiedBatchAgeMs: UInt64 = 7 * 86_400_000
         /// How long a record that deletes its key stays in a compacted topic, in milliseconds, so that readers see it.
         package var deletionMarkerAgeMs: UInt64 = 86_400_000
         /// How often a replica stores a high watermark that has moved, in milliseconds. After a restart it protects the

@@ -27,7 +27,8 @@ extension PartitionReplicas {
     ) {
         guard let primary = partition.primary, let log = partition.extent(since: 0), case .read(let found?) = result,
             case .value(let bytes) = found.cell.content,
-            let end = try? QueueState(bytes).settledEnd(after: primary.configuration.cuts),
+            let topic = primary.topicSettings,
+            let end = try? QueueState(bytes).unneededEnd(in: topic, after: primary.configuration.cuts),
             let previous = exchange(&primary.settled, with: (queue, end)), previous.queue == queue,
             min(previous.end, end) > log.firstOffset
         else { return }
@@ -35,6 +36,16 @@ extension PartitionReplicas {
         retention.searches.append(.holding(min(previous.end, end)))
         primary.retention = retention
         applyRetention(partition.id, &context)
+    }
+}
+
+extension TopicRegister {
+    /// The append time before which a partition has only expired dead letters. The client that found them cannot doubt an outage.
+    func lettersKeptFromMs(in partition: PartitionID, _ context: NodeContext) -> UInt64 {
+        guard let expired = letters?.expired, configuration.keepsEverything,
+            expired.closedMs < context.recordAges.cutoffMs(ageMs: LetterExpiry.keptMs, atMs: context.wallMs)
+        else { return 0 }
+        return expired[partition.index]
     }
 }
 

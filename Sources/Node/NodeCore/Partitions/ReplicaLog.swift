@@ -62,6 +62,21 @@ package struct ReplicaLog: Hashable, Sendable {
         case differs(tryAt: Offset)
     }
 
+    /// Splits the shipped gaps where this log begins, and where it leaves their epoch. It then has all or nothing of each batch.
+    func aligned(_ append: Append) -> Append {
+        guard append.batches.contains(where: \.isGap), !TransactionMutation.gapComparedWhole.isOn else { return append }
+        var aligned = append
+        aligned.batches = append.batches.flatMap { batch -> [RecordBatch] in
+            let batch = batch.clipped(from: facts.firstOffset)
+            let sharedEnd = epochs.first { $0.start > batch.baseOffset }?.start ?? end
+            guard batch.isGap, epoch(at: batch.baseOffset) == batch.epoch, sharedEnd < batch.endOffset else {
+                return [batch]
+            }
+            return [batch.clipped(below: sharedEnd), batch.clipped(from: sharedEnd)]
+        }
+        return aligned
+    }
+
     /// Compares an append with this log. Truncation begins at the first offset where the epochs differ, never at a high
     /// watermark.
     package func match(_ append: Append) -> Match {

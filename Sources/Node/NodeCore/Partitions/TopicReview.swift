@@ -121,8 +121,9 @@ extension PartitionReplicas {
         else { return }
         var retention = Retention(
             limit: Mutation.retentionAboveWatermark.isOn ? partition.log?.end ?? 0 : primary.highWatermark)
-        let isAllYoung = primary.oldestBatch.map { $0.base == facts.firstOffset && $0.appendedMs >= oldestKeptMs }
-        if isAgeLimited, isAllYoung != true { retention.searches.append(.appended(oldestKeptMs)) }
+        let keptFromMs = max(isAgeLimited ? oldestKeptMs : 0, register.lettersKeptFromMs(in: partition.id, context))
+        let isAllYoung = primary.oldestBatch.map { $0.base == facts.firstOffset && $0.appendedMs >= keptFromMs }
+        if keptFromMs > 0, isAllYoung != true { retention.searches.append(.appended(keptFromMs)) }
         if topic.retentionBytes > 0, bytes > topic.retentionBytes {
             retention.searches.append(.bytesBefore(bytes - topic.retentionBytes))
         }

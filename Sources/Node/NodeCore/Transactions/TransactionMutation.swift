@@ -27,7 +27,7 @@ package enum TransactionMutation: String, CaseIterable, Sendable {
     case abortSkipsSlot, noSweep, repairDropsIntent, collectorDropsIntent, transferDropsIntent
     case enabledBeforeAllUpgraded, copyWithoutFloor, olderNodeCopiesWithoutFloor
     // Collection.
-    case tombstoneGoesBeforeLogs, droppedPromiseUncovered, evictionUnreported, liveScanTrustsQuorum
+    case tombstoneGoesBeforeLogs, droppedPromiseUncovered, evictionUnreported, liveScanTrustsQuorum, gapComparedWhole
     // Sick partitions and full disks.
     case commitIgnoresHealth, batchesNeverDeferred, deferredBatchNotStored, barrierIgnored, barrierLiftedUnchecked
     case replayIgnoresDeferred, readBeyondEndUnconfirmed, isolatedPrimaryReportsEnd

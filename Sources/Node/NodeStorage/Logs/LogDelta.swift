@@ -13,8 +13,8 @@ struct LogDelta: Sendable {
     var cutFrom: Offset = .max
     /// Batches that came and are still there, in order.
     var batches: [RecordBatch] = []
-    /// Batches from before, by where they begin, as compaction has left them.
-    var compacted: [Offset: RecordBatch] = [:]
+    /// Batches from before as compaction has left them, and gaps, which may cover `batches` too.
+    var compacted = CompactedBatches()
 
     /// The batches from before that end at or below this offset are deleted. It needs `summary`.
     var deletedThrough: Offset { reset ? .max : summary?.facts.firstOffset ?? 0 }
@@ -26,7 +26,7 @@ struct LogDelta: Sendable {
     mutating func truncate(from: Offset) {
         cutFrom = min(cutFrom, from)
         while let last = batches.last, last.endOffset > from { batches.removeLast() }
-        if !compacted.isEmpty { compacted = compacted.filter { $0.value.endOffset <= from } }
+        compacted.truncate(from: from)
     }
 
     /// Puts batches in the places of those that they are what is left of.
@@ -34,10 +34,10 @@ struct LogDelta: Sendable {
 
     /// Puts a batch in the place of the one that it is what is left of.
     private mutating func compact(_ batch: RecordBatch) {
-        if let index = batches.index(of: batch) {
+        if batch.isGap || batch.baseOffset < batches.first?.baseOffset ?? .max {
+            compacted.insert(batch)
+        } else if let index = batches.index(of: batch) {
             batches[index] = batch
-        } else if batch.baseOffset < batches.first?.baseOffset ?? .max {
-            compacted[batch.baseOffset] = batch
         }
     }
 
@@ -46,7 +46,7 @@ struct LogDelta: Sendable {
         summary = nil
         reset = true
         batches = []
-        compacted = [:]
+        compacted = CompactedBatches()
     }
 }
 

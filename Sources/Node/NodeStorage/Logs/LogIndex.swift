@@ -175,8 +175,13 @@ struct LogIndexReader {
         return growth
     }
 
-    /// Bytes in a file of the batch that has the ends and epoch of another; nil for none.
+    /// Bytes in files of what a compacted batch replaces; nil for nothing.
     func length(of batch: RecordBatch, _ partition: PartitionID) throws(SQLiteError) -> Int? {
+        if batch.isGap {
+            bind(within, partition, batch.baseOffset, batch.endOffset)
+            defer { within.reset() }
+            return try within.step() ? Int(within.int64(0)) : nil
+        }
         guard let place = try first(in: partition, from: batch.baseOffset, limit: batch.baseOffset + 1),
             place.isPlace(of: batch)
         else { return nil }
@@ -261,6 +266,8 @@ struct LogIndexWriter {
     private let place: SQLiteStatement
     private let within: SQLiteStatement
     private let files: SQLiteStatement
+    private let covered: SQLiteStatement
+    private let deleteCovered: SQLiteStatement
     private let summary: SQLiteStatement
     private let setSummary: SQLiteStatement
     private let removeSummary: SQLiteStatement
@@ -284,6 +291,9 @@ struct LogIndexWriter {
         place = try database.prepare("SELECT \(BatchPlace.columns) \(these) AND base = ?3")
         within = try database.prepare("SELECT \(BatchPlace.columns) \(these) AND file = ?3 ORDER BY base")
         files = try database.prepare("SELECT DISTINCT file \(these) AND end > ?3")
+        let inGap = "\(these) AND base >= ?3 AND base < ?4"
+        covered = try database.prepare("SELECT file, min(base), max(end), sum(length) \(inGap) GROUP BY file")
+        deleteCovered = try database.prepare("DELETE \(inGap)")
         summary = try database.prepare("SELECT summary FROM logs WHERE topic = ?1 AND partition = ?2")
         setSummary = try database.prepare(
             "INSERT INTO logs VALUES (?1, ?2, ?3) ON CONFLICT DO UPDATE SET summary = excluded.summary")
@@ -298,6 +308,30 @@ struct LogIndexWriter {
     /// Takes out batches that end at or before `first`; returns their bytes.
     func drop(_ partition: PartitionID, below first: Offset) throws(SQLiteError) -> UInt64 {
         try remove(partition, first, sum: sumBelow, delete: deleteBelow)
+    }
+
+    /// Takes out the batches that a gap covers, unless the log no longer has the last of them. Returns the gap's place, with their
+    /// bytes as its length, and their files.
+    func removeBatches(under gap: RecordBatch, _ partition: PartitionID) throws(SQLiteError) -> (
+        place: BatchPlace, files: [LogFile]
+    )? {
+        for statement in [covered, deleteCovered] {
+            bind(statement, partition)
+            statement.bind(3, offset: gap.baseOffset)
+            statement.bind(4, offset: gap.endOffset)
+        }
+        defer { covered.reset() }
+        var (found, base, end, bytes) = ([LogFile](), Offset.max, Offset(0), 0)
+        while try covered.step() {
+            found.append(LogFile(rawValue: covered.uint64(0)))
+            (base, end) = (min(base, covered.uint64(1)), max(end, covered.uint64(2)))
+            bytes += Int(covered.int64(3))
+        }
+        guard let file = found.first, end == gap.endOffset else { return nil }
+        try deleteCovered.run()
+        var place = BatchPlace(of: gap.clipped(from: base), file: file, position: 0)
+        place.length = bytes
+        return (place, found)
     }
 
     /// Takes out all batches.

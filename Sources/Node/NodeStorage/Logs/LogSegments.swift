@@ -306,6 +306,12 @@ struct LogSegmentReader {
     }
 
     private static func batch(_ content: [UInt8], _ place: BatchPlace, offset: Int) -> RecordBatch? {
+        // The index has all of a gap, so none is ever damaged. Another replica might have no copy with the same ends.
+        if place.mark.isGap, place.length == RecordBatch.headerBytes {
+            return RecordBatch(
+                gapOver: place.base..<place.end, epoch: place.epoch, appendedMs: place.mark.appendedMs,
+                sequence: place.mark.sequence)
+        }
         guard offset + place.length <= content.count else { return nil }
         let batch: RecordBatch? = content.withUnsafeBytes { bytes in
             var reader = ByteReader(UnsafeRawBufferPointer(rebasing: bytes[offset..<offset + place.length]))

@@ -25,8 +25,8 @@ struct LogState {
     var indexedBytes: UInt64 = 0
     /// What is in memory, in order.
     var recent: Deque<Recent> = []
-    /// Batches that are not in the partition's files yet as compaction has left them, by where they begin.
-    var compacted: [Offset: Recent] = [:]
+    /// Batches that are not in the partition's files yet as compaction has left them. Its gaps also hide batches of `recent`.
+    var compacted = CompactedBatches()
     /// The memtable in which it came to be; 0 when SQLite had it at start. Until that one is written, what SQLite says
     /// is of an earlier log of the same partition.
     var generation: UInt64
@@ -58,14 +58,10 @@ struct LogState {
     func recentBytes(from: Offset, limit: Offset) -> UInt64 {
         recent.reduce(0) {
             let base = $1.batch.baseOffset
-            return base >= from && base < limit ? $0 + UInt64($1.batch.encodedCount) : $0
+            guard base >= from, base < limit else { return $0 }
+            guard let gap = compacted.gap(holding: base) else { return $0 + UInt64($1.batch.encodedCount) }
+            return gap.baseOffset == base ? $0 + UInt64(gap.encodedCount) : $0
         }
-    }
-
-    /// A batch from the files, or what compaction has left of it.
-    func present(_ batch: RecordBatch) -> RecordBatch {
-        guard let newer = compacted[batch.baseOffset]?.batch, newer.isSamePlace(as: batch) else { return batch }
-        return newer
     }
 
     /// Consecutive batches that wait to replace those in the files, from the one that begins at `from` on: the first one, and then
@@ -73,7 +69,7 @@ struct LogState {
     func replacements(from: Offset, limit: Offset, bytes: Int) -> [RecordBatch] {
         var found: [RecordBatch] = []
         var (next, left) = (from, bytes)
-        while next < limit, let batch = compacted[next]?.batch, found.isEmpty || batch.encodedCount <= left {
+        while next < limit, let batch = compacted[next], found.isEmpty || batch.encodedCount <= left {
             found.append(batch)
             (next, left) = (batch.endOffset, left - batch.encodedCount)
         }
@@ -91,9 +87,9 @@ struct LogState {
     /// What compaction has left of batches that are still whole in the files, that begin at `from` or after it and below `limit`, in
     /// order.
     func compactedInFiles(from: Offset, limit: Offset) -> [RecordBatch] {
-        compacted.values.map(\.batch).filter {
+        compacted.batches.filter {
             $0.baseOffset >= from && $0.baseOffset < min(limit, recentStart) && $0.endOffset > facts.firstOffset
-        }.sorted { $0.baseOffset < $1.baseOffset }
+        }.sorted { $0.baseOffset < $1.baseOffset }.map { $0.clipped(below: min(limit, recentStart)) }
     }
 
     /// Batches in memory from the one that holds `from` on, that begin below `limit`, as far as `bytes` goes; the first
@@ -218,9 +214,7 @@ struct LogTable {
                 recentBytes -= first.batch.encodedCount
                 log.recent.removeFirst()
             }
-            if !log.compacted.isEmpty {
-                log.compacted = log.compacted.filter { $0.value.generation > memtable.generation }
-            }
+            log.compacted.removeFlushed(through: memtable.generation)
             if let bytes = indexedBytes[partition], log.generation <= memtable.generation { log.indexedBytes = bytes }
             logs[partition] = log
         }
@@ -265,14 +259,14 @@ extension LogState {
     fileprivate mutating func compact(_ batch: RecordBatch, in generation: UInt64, recentBytes: inout Int) {
         guard batch.endOffset <= endOffset else { return }
         if !damaged.isEmpty { damaged.remove(contentsOf: batch.baseOffset..<batch.endOffset) }
-        if batch.baseOffset >= recentStart {
+        if batch.baseOffset >= recentStart, !batch.isGap {
             let index = recent.lazy.map(\.batch).index(of: batch)
             guard let index else { return }
             recentBytes += batch.encodedCount - recent[index].batch.encodedCount
             recent[index].batch = batch
             if recent[index].generation == generation { return }
         }
-        compacted[batch.baseOffset] = Recent(batch: batch, generation: generation)
+        compacted.insert(batch, generation: generation)
     }
 
     fileprivate mutating func truncate(from: Offset, dropped: inout Int) {
@@ -280,7 +274,7 @@ extension LogState {
             dropped -= last.batch.encodedCount
             recent.removeLast()
         }
-        if !compacted.isEmpty { compacted = compacted.filter { $0.value.batch.endOffset <= from } }
+        compacted.truncate(from: from)
         while let last = epochs.last, last.start >= from { epochs.removeLast() }
         endOffset = min(endOffset, from)
         // Earlier batches of producers that are emptied come as an entry of their own.

@@ -254,17 +254,23 @@ struct LogWriter: Sendable {
         }
     }
 
-    // What is moved, in order, and to which file.
+    // What is moved, in order, and to which file. The batches under gaps leave the index.
     private func moves(
         _ delta: LogDelta, of partition: PartitionID
     ) throws(SQLiteError) -> ([LogSegmentWriter.Moved], LogFile) {
         var leaving: [LogFile: [LogSegmentWriter.Moved]] = [:]
-        for batch in delta.compacted.values {
+        // The committed index still refers to the files that gaps empty, so their names stay taken.
+        let files = try index.files(partition)
+        for gap in delta.compacted.batches where gap.isGap {
+            guard let (place, emptied) = try index.removeBatches(under: gap, partition) else { continue }
+            for file in emptied { leaving[file, default: []] += [] }
+            leaving[place.file]?.append(LogSegmentWriter.Moved(place: place, batch: gap.clipped(from: place.base)))
+        }
+        for batch in delta.compacted.batches where !batch.isGap {
             // Those that were cut off meanwhile are not there any more.
             guard let place = try index.place(of: batch, partition) else { continue }
             leaving[place.file, default: []].append(LogSegmentWriter.Moved(place: place, batch: batch))
         }
-        let files = try index.files(partition)
         let small = files.filter { file in
             file.isCompacted && segments.bytes(partition, file).map { $0 < segments.segmentBytesMax / 2 } ?? false
         }

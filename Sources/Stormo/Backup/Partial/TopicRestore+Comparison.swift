@@ -44,6 +44,7 @@ extension TopicRestore {
             // A restore fills the offsets before the first saved record with empty batches.
             return found.rawCount == 0
         }
+        if found.isGap { return true }
         guard found.baseOffset == batch.baseOffset, found.count == batch.count else { return false }
         // Compaction may have removed records since the restore.
         guard found.isSparse else { return found.payload == batch.payload }

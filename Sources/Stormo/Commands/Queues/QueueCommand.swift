@@ -122,7 +122,7 @@ struct QueueCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "delete", abstract: "Delete a queue, also when there is none.",
             discussion:
-                "Its dead letters stay, and so does its topic unless the queue owns it. On a terminal it asks for --yes."
+                "Its open dead letters stay, and so does its topic unless the queue owns it. On a terminal it asks for --yes."
         )
 
         @Argument(help: "The queue.") var queue: String

@@ -106,6 +106,14 @@ struct GroupListing: Sendable {
         }
     }
 
+    /// A member rewrites its positions with each renewal of its lease, also while the topic is quiet.
+    func idleMs(_ positions: [Position], in survey: LogSurvey) -> [String: UInt64] {
+        let nowMs = client.router.nowMs
+        let present = positions.filter { survey[$0.register.topic]?.id == $0.partition.topic }
+        return Dictionary(
+            present.map { ($0.group, nowMs - min(nowMs, $0.version.time.milliseconds)) }, uniquingKeysWith: min)
+    }
+
     private static func rows(_ positions: [Position], in topics: [TopicInfo]) -> [Row] {
         let registers = Dictionary(positions.map { ($0.partition, $0.register) }) { first, _ in first }
         let read = Set(positions.map(\.partition.topic))

@@ -10,12 +10,14 @@ package struct ClusterContents: Sendable {
     package private(set) var queues: [QueueInfo]?
     /// Nil when they could not be read, and empty when they were not asked for.
     package private(set) var groups: [GroupState]?
+    /// How long ago each group was last held or moved, in milliseconds.
+    package private(set) var groupsIdleMs: [String: UInt64] = [:]
 
     /// Reads the positions before the logs, so that none lies beyond the end of its log.
     package init(from client: StormoClient, includesGroups: Bool) async {
         let (queueListing, groupListing) = (QueueListing(client: client), GroupListing(client: client))
         async let readQueues = try? queueListing.scan(nil)
-        async let readPositions = includesGroups ? try? groupListing.positions(of: nil) : []
+        async let readPositions = try? groupListing.positions(of: nil)
         let survey: LogSurvey
         do throws(ClientError) {
             let listing = TopicListing(client: client)
@@ -36,7 +38,9 @@ package struct ClusterContents: Sendable {
         lateNodes = survey.lateNodes
         let found = await readQueues
         async let described = queueListing.describe(found ?? [], in: survey)
-        if let positions = await readPositions { groups = try? await groupListing.states(positions, in: survey) }
+        let positions = await readPositions
+        groupsIdleMs = groupListing.idleMs(positions ?? [], in: survey)
+        if let listed = includesGroups ? positions : [] { groups = try? await groupListing.states(listed, in: survey) }
         if found != nil { queues = await described }
     }
 }

@@ -11,6 +11,9 @@ extension StoredFormat {
     /// Version 3 of a definition and a state, and the owner in a topic's register. An older program could not list any queue.
     static let owningQueues = StoredFormat(
         "queues that own their topics", feature: .fourthRelease, roles: [.node, .gateway, .tool, .agent])
+    /// A seek by an older program would drop the messages that only their copies hold.
+    static let copiedLaggards = StoredFormat(
+        "copies of failing jobs", feature: .sixthRelease, roles: [.node, .gateway, .tool, .agent])
 }
 
 extension StormoClient {

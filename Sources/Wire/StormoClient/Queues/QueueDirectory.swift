@@ -190,6 +190,11 @@ struct QueueDirectory: Sendable {
             }
             if let definition, definition.policy.ownsTopic, let topic = definition.topicID {
                 try await OwnedTopic(client: client, name: definition.topic).delete(topic)
+                await GroupDirectory(client: client).forgetPreviousIncarnations(of: definition.topic)
+                // Letters that cannot be read may be open, and do not hold up the deletion.
+                if let letters = try? await LetterTopic(of: name, definition, client: client)?.idIfFinished() {
+                    try await OwnedTopic(client: client, name: definition.deadLetterTopic).delete(letters)
+                }
             }
             let answer = try await inCluster { () throws(ClientError) in
                 try await client.delete(key, if: .version(found.version))
@@ -262,12 +267,33 @@ struct QueueDirectory: Sendable {
         }
         let positions = try await find(place, in: partition.map { [$0] } ?? topic.partitions.map(\.index), of: topic)
         _ = try await positions.mapConcurrently { position throws(QueueError) in
+            var policy = definition.policy
+            policy.copyLaggards(in: topic.configuration)
+            let start = try await startBeforeLog(place, foundAt: position, in: queue)
             try await updateState(of: name, definition, position.partition) {
                 $0.follow(queue.past.cuts[position.partition] ?? LogCuts(), nowMs: client.router.nowMs)
-                $0.seek(to: position.offset)
+                $0.seek(to: position.offset, keepingCopiesFrom: start ?? position.offset, policy)
             }
         }
         return positions
+    }
+
+    /// The offset that a seek asks for, if an owned log may have been freed past unsettled messages there.
+    private func startBeforeLog(_ place: OffsetQuery, foundAt position: RecordPosition, in queue: OpenQueue)
+        async throws(QueueError) -> Offset?
+    {
+        guard queue.definition.policy.ownsTopic else { return nil }
+        let log = try await inCluster { () throws(ClientError) in
+            try await client.router.find(
+                queue.topic.name, partition: position.partition, .earliest, incarnation: queue.topic.id)
+        }
+        guard position.offset <= log.firstOffset else { return nil }
+        return switch place {
+        case .earliest, .time: 0
+        case .latest: nil
+        case .last(let count): log.highWatermark - min(count, log.highWatermark)
+        case .offset(let offset): offset
+        }
     }
 
     /// Sets a topic's queues back after an unclean election, which wakes their waiting workers. Otherwise the next receive does.

@@ -21,6 +21,8 @@ actor QueueEngine {
     /// The last check of whether all clients can read shelves and copies, and its result.
     private var formatCheck: Task<Void, Never>?
     private var protectsDelays = false
+    private var copiesLaggards = false
+    private var nextLaggardCheckMs: UInt64 = 0
 
     private var lastRequest: UInt64 = 0
     private var receives: [UInt64: CheckedContinuation<Result<[QueueBatch], QueueFault>, Never>] = [:]
@@ -347,7 +349,12 @@ actor QueueEngine {
             if found.version >= queue.version { queue = found }
             checkFormat()
             configure()
-            if client.router.queues.beginSweep(of: id) { Task { await CopySweep(found).run() } }
+            if client.router.queues.beginSweep(of: id) {
+                Task {
+                    await QueueSweep(client: client, name: name, definition: found.definition).run(
+                        nowMs: client.router.nowMs)
+                }
+            }
             return nil
         } catch {
             switch error {
@@ -361,11 +368,19 @@ actor QueueEngine {
     private func configure() {
         var definition = queue.runningDefinition
         if protectsDelays { definition.policy.protectDelays(from: queue.topic.configuration) }
+        if copiesLaggards { definition.policy.copyLaggards(in: queue.topic.configuration) }
         handle(.configure(definition, partitions: queue.topic.partitions.count))
     }
 
     /// The check asks every node, so only a nack or a reject waits for it.
     private func checkFormat() {
+        if queue.definition.policy.ownsTopic, !copiesLaggards, SystemClock.monotonicMs >= nextLaggardCheckMs {
+            nextLaggardCheckMs = SystemClock.monotonicMs + 60_000
+            Task {
+                copiesLaggards = (try? await client.require(.copiedLaggards)) != nil
+                configure()
+            }
+        }
         guard !protectsDelays, formatCheck == nil else { return }
         formatCheck = Task {
             protectsDelays = (try? await client.require(.protectedDelays)) != nil

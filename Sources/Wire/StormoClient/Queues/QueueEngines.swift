@@ -7,16 +7,16 @@ final class QueueEngines: Sendable {
     /// Each engine with the `StormoClient.queueUser` that opened it.
     private let engines = Mutex<[String: (engine: QueueEngine, user: String)]>([:])
 
-    /// When the copies of each queue may be swept again, by its id. It outlasts the engines, which close after a short idle time.
+    /// When each queue may be swept again, by its id. It outlasts the engines, which close after a short idle time.
     private let nextSweepsMs = Mutex<[UInt64: UInt64]>([:])
 
-    /// Returns whether a sweep of the queue's copies is due. The next one is then due after `CopySweep.intervalMs`.
+    /// Returns whether a sweep of the queue is due. The next one is then due after `QueueSweep.intervalMs`.
     func beginSweep(of queue: UInt64) -> Bool {
         let nowMs = SystemClock.monotonicMs
         return nextSweepsMs.withLock { nextMs in
             guard nowMs >= nextMs[queue] ?? 0 else { return false }
             if nextMs.count >= QueueLimits.enginesMax { nextMs = [:] }
-            nextMs[queue] = nowMs + CopySweep.intervalMs
+            nextMs[queue] = nowMs + QueueSweep.intervalMs
             return true
         }
     }

@@ -23,6 +23,8 @@ public struct QueueInfo: Hashable, Sendable {
         /// How much of the topic's retention, by age or by size, the oldest waiting message has used: at 1 it is deleted. It is 0
         /// if retention threatens no waiting message, and nil if that is unknown.
         package var retentionUsed: Double? = 0
+        /// The age of the oldest message that is ready, in flight or delayed, in milliseconds: 0 without one, and nil if it is unknown.
+        package var oldestUnsettledAgeMs: UInt64? = 0
 
         public init(
             index: UInt32, ready: UInt64?, inFlight: UInt64, delayed: UInt64, dead: UInt64, lost: UInt64,
@@ -83,6 +85,11 @@ public struct QueueInfo: Hashable, Sendable {
     }
     /// The age of the oldest ready message in the partitions that answered, in milliseconds.
     public var oldestReadyAgeMs: UInt64? { partitions.compactMap(\.oldestReadyAgeMs).max() }
+    /// See `Partition.oldestUnsettledAgeMs`; nil if it is unknown for one of them.
+    package var oldestUnsettledAgeMs: UInt64? {
+        let agesMs = partitions.compactMap(\.oldestUnsettledAgeMs)
+        return agesMs.count == partitions.count ? agesMs.max() ?? 0 : nil
+    }
 
     private func sum(_ count: (Partition) -> UInt64) -> UInt64 { partitions.reduce(0) { $0 + count($1) } }
 }

@@ -88,12 +88,7 @@ struct QueueLetters {
     /// The offsets that each partition has now.
     private func logs() async throws(ClientError) -> [(UInt32, Range<Offset>)] {
         guard let topic else { return [] }
-        let router = client.router
-        return try await pipelined(topic.partitions.map(\.index), inFlightMax: QueueLimits.requestsAtOnceMax) {
-            index throws(ClientError) in
-            let ends = try await router.find(topic.name, partition: index, .earliest, incarnation: topic.id)
-            return (index, ends.firstOffset..<max(ends.firstOffset, ends.highWatermark))
-        }
+        return Array(zip(topic.partitions.map(\.index), try await client.offsets(of: topic)))
     }
 
     /// Returns the open letters among the first of the offsets, and removes those offsets.

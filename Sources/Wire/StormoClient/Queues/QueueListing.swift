@@ -57,7 +57,9 @@ struct QueueListing: Sendable {
     /// The survey must be younger than the queues, so that no position lies beyond the end of its log.
     func describe(_ queues: [Found], in survey: LogSurvey) async -> [QueueInfo] {
         var described: [QueueInfo] = []
-        var oldest: [(queue: Int, partition: Int, place: LogSurvey.Place)] = []
+        var oldest:
+            [(queue: Int, partition: Int, place: LogSurvey.Place, age: WritableKeyPath<QueueInfo.Partition, UInt64?>)] =
+                []
         var exposed: [(queue: Int, partition: Int, place: LogSurvey.Place, topic: TopicInfo)] = []
         let nowMs = client.router.nowMs
         for queue in queues {
@@ -67,15 +69,20 @@ struct QueueListing: Sendable {
             if let topic = survey[queue.definition.topic], topic.id == queue.definition.topicID {
                 info.isTopicDeleted = false
                 for (index, partition) in topic.partitions.enumerated() {
-                    let (backlog, firstReady, firstExposed) = Self.backlog(in: partition, of: queue, nowMs: nowMs)
+                    let (backlog, messages) = Self.backlog(in: partition, of: queue, nowMs: nowMs)
                     info.partitions.append(backlog)
                     if backlog.lost > queue.states[partition.index]?.lost ?? 0 { info.hasRecentLoss = true }
                     let isLimited = RetentionUse(topic.configuration).isLimited
                     if isLimited, backlog.ready == nil { info.partitions[index].retentionUsed = nil }
-                    guard let firstReady else { continue }
+                    guard backlog.ready != nil else { continue }
                     let id = PartitionID(topic: topic.id, index: partition.index)
-                    oldest.append((described.count, index, LogSurvey.Place(partition: id, offset: firstReady)))
-                    guard isLimited, let firstExposed else { continue }
+                    if let offset = messages.firstUnsettled {
+                        oldest.append(
+                            (described.count, index, .init(partition: id, offset: offset), \.oldestUnsettledAgeMs))
+                    }
+                    guard let offset = messages.firstReady else { continue }
+                    oldest.append((described.count, index, .init(partition: id, offset: offset), \.oldestReadyAgeMs))
+                    guard isLimited, let firstExposed = messages.firstExposed else { continue }
                     exposed.append(
                         (described.count, index, LogSurvey.Place(partition: id, offset: firstExposed), topic))
                 }
@@ -87,9 +94,13 @@ struct QueueListing: Sendable {
             described.append(info)
         }
         let found = await survey.find(oldest.map(\.place) + exposed.map(\.place))
-        for (queue, partition, place) in oldest {
-            guard let appendedMs = found[place]?.appendedMs, appendedMs > 0 else { continue }
-            described[queue].partitions[partition].oldestReadyAgeMs = nowMs - min(nowMs, appendedMs)
+        let agesMs = await pipelined(
+            oldest.map { (queues[$0.queue], $0.place) }, inFlightMax: ListingLimits.inFlightMax
+        ) {
+            await ageMs(of: $0.1, in: $0.0, found: found[$0.1], nowMs: nowMs)
+        }
+        for (message, ageMs) in zip(oldest, agesMs) {
+            described[message.queue].partitions[message.partition][keyPath: message.age] = ageMs
         }
         await markUnattended(&described, queues)
         var origins: [TopicID: TopicOrigin?] = [:]
@@ -111,9 +122,20 @@ struct QueueListing: Sendable {
         return described
     }
 
+    /// A message before the start of its log is at least as old as the first batch.
+    private func ageMs(of place: LogSurvey.Place, in queue: Found, found: OffsetAnswer?, nowMs: UInt64) async -> UInt64?
+    {
+        guard let found else { return nil }
+        let inLogMs = found.appendedMs > 0 ? nowMs - min(nowMs, found.appendedMs) : nil
+        guard place.offset < found.firstOffset else { return inLogMs }
+        let partition = QueuePartition(
+            client: client, name: queue.name, definition: queue.definition, index: place.partition.index)
+        return [inLogMs, try? await partition.ageMs(ofCopyAt: place.offset)].compactMap(\.self).max()
+    }
+
     private static func backlog(
         in partition: PartitionInfo, of queue: Found, nowMs: UInt64
-    ) -> (backlog: QueueInfo.Partition, firstReady: Offset?, firstExposed: Offset?) {
+    ) -> (backlog: QueueInfo.Partition, messages: QueueBacklog) {
         let definition = queue.definition
         let state = queue.states[partition.index] ?? definition.initialState(of: partition.index)
         let log = partition.extent.map { $0.firstOffset..<max($0.firstOffset, $0.highWatermark) }
@@ -124,7 +146,8 @@ struct QueueListing: Sendable {
             isStalled: backlog.isStalled)
         let open = definition.initialState(of: partition.index).next + backlog.unsettled
         info.settled = state.next - min(state.next, open)
-        return (info, log == nil ? nil : backlog.firstReady, backlog.firstExposed)
+        if log == nil || backlog.unsettled > 0 { info.oldestUnsettledAgeMs = nil }
+        return (info, backlog)
     }
 
     // MARK: Reading registers
@@ -156,6 +179,10 @@ struct QueueListing: Sendable {
         return try await inCluster { () throws(ClientError) in
             try Self.decode(await client.scanAll(prefix: prefix.description, max: max))
         }
+    }
+
+    func all() async throws(ClientError) -> [Found] {
+        try Self.decode(await client.scanAll(prefix: QueueKey.prefix.description, max: .max))
     }
 
     private func registers(keysOnly: Bool) -> NamedRegisters {

@@ -77,6 +77,20 @@ struct QueuePartition: Sendable {
         QueueAttachment.Address(queue: name, id: definition.id, partition: index, attachment: attachment).key
     }
 
+    /// The age of a message that the log no longer has, by its record's timestamp; nil if it has no copy.
+    func ageMs(ofCopyAt offset: Offset) async throws(ClientError) -> UInt64? {
+        // The name's last character is the expiry.
+        let prefix = Array(key(of: .copy(offset: offset, expiryMs: 0)).bytes.dropLast())
+        for item in try await client.scanFirst(8, prefix: prefix) {
+            guard case .copy = QueueAttachment.Address(item.key)?.attachment, let stored = VersionedValue(item.cell),
+                let record = try? QueueCopy.decode(stored.value)
+            else { continue }
+            let nowMs = client.timeOfDayMs
+            return nowMs - min(nowMs, record.timestampMs)
+        }
+        return nil
+    }
+
     /// The reason of the nack that delayed each message, if it was kept. A page's reasons fit into one `load`.
     func reasons(of messages: [QueueSighting]) async throws(ClientError) -> [String?] {
         let names = messages.map { QueueAttachment.reason(offset: $0.offset, dueMs: $0.dueMs) }

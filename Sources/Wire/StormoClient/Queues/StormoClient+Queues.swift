@@ -52,7 +52,7 @@ extension StormoClient {
     }
 
     /// Deletes a queue and ends its waiting receives. Returns false when it did not exist. A topic that the queue owns goes with
-    /// it, and so do its delayed records. Other topics and the dead letters stay. After a `cluster` error, repeat the call.
+    /// it, and so do its delayed records. Open dead letters and shared topics stay. After a `cluster` error, repeat the call.
     @discardableResult
     public func deleteQueue(_ name: String) async throws(QueueError) -> Bool {
         try await QueueDirectory(client: self).delete(name)

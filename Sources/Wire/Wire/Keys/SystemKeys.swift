@@ -49,6 +49,16 @@ package enum SystemKeys: String, CaseIterable, Sendable {
         case outcomes, timers, queues, coordination
     }
 
+    /// What ends the registers of a family (docs/operations/storage.md). Their tombstones go after `node.grace`.
+    package enum End: Sendable {
+        /// Each is written with a time to live.
+        case expiry
+        /// Each is deleted with its queue, topic, group or schedule, or when its work is done.
+        case deletion
+        /// Some stay, but no more than the cluster's nodes and accounts need. The others expire or are deleted.
+        case constantRest
+    }
+
     private static let prefixes = allCases.map { (family: $0, bytes: $0.prefix) }
 
     /// Nil for a user's key, a node's own, and a family of a later release.
@@ -83,6 +93,16 @@ package enum SystemKeys: String, CaseIterable, Sendable {
         case .pendingOutcome, .transactionsEnabled, .response, .lock, .term, .queueLease, .groupMember, .timerPause,
             .scheduleRoom, .restore, .partition, .deduplication, .backup:
             .omitted
+        }
+    }
+
+    /// `LeftoverDrill` holds each family to it.
+    package var end: End {
+        switch self {
+        case .outcome, .response, .lock, .term, .queueLease, .groupMember, .deduplication: .expiry
+        case .pendingOutcome, .queue, .queueData, .group, .timerID, .timer, .timerPause, .restore, .topic, .partition:
+            .deletion
+        case .slot, .transactionsEnabled, .scheduleRoom, .gateway, .backup: .constantRest
         }
     }
 

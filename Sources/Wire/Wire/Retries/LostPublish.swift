@@ -77,6 +77,7 @@ package struct LostPublish: Sendable {
     /// Stores the places of the records that a committed batch holds.
     package mutating func locateRecords(in batch: RecordBatch, of partition: UInt32) throws(WireError) {
         if let index = indexByProducer[batch.producerID] { places[index] = (partition, batch.baseOffset) }
+        if batch.isGap { doubt = "compaction may have removed the first attempt" }
         guard batch.producerID == producerID else { return }
         partitionsWithBatch.insert(partition)
         guard !batch.isSparse else { return locateRecords(inCompacted: batch, of: partition) }

@@ -14,6 +14,8 @@ package struct TopicRegister: Hashable, Sendable {
     private static let ownerVersion: UInt8 = 1
     /// Precedes the origin, which follows the owner. Releases before 0.5.0 stop reading there.
     private static let originVersion: UInt8 = 2
+    /// Precedes the expiry of letters, which comes last. Releases before 0.6.0 stop reading there.
+    private static let lettersVersion: UInt8 = 3
 
     /// Its name.
     package var name: String
@@ -25,6 +27,8 @@ package struct TopicRegister: Hashable, Sendable {
     package var owner: Owner?
     /// Nil unless a restore has filled the topic.
     package var origin: TopicOrigin?
+    /// Nil unless an owning queue has closed some of its dead letters in this topic.
+    package var letters: LetterExpiry?
 
     /// The register of a topic.
     package static func key(_ name: String) -> Key { SystemKeys.topic.key("\(name)") }
@@ -54,6 +58,10 @@ package struct TopicRegister: Hashable, Sendable {
             writer.integer(Self.originVersion)
             origin.encode(into: &writer)
         }
+        if let letters {
+            writer.integer(Self.lettersVersion)
+            letters.encode(into: &writer)
+        }
         return writer.bytes
     }
 
@@ -72,7 +80,11 @@ package struct TopicRegister: Hashable, Sendable {
                 topic.owner = Owner(queue: queue, id: queueID)
                 part = reader.remaining > 0 ? try? reader.integer("version") : nil
             }
-            if part == Self.originVersion { topic.origin = try? TopicOrigin(from: &reader) }
+            if part == Self.originVersion {
+                topic.origin = try? TopicOrigin(from: &reader)
+                part = reader.remaining > 0 ? try? reader.integer("version") : nil
+            }
+            if part == Self.lettersVersion { topic.letters = try? LetterExpiry(from: &reader) }
             return topic
         }
         guard let read else { return nil }

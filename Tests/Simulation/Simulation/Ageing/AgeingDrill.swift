@@ -39,6 +39,35 @@ struct AgeingDrill {
         return sizes.allSatisfy((800...1_600).contains) ? nil : "the tables take \(sizes) bytes"
     }
 
+    /// A replica returns whose log ends within the others' gap. Their new primary does not know that end, and ships the whole gap.
+    func returnWithinGap() -> String? {
+        var (limits, dice) = (limits, Dice(seed: seed, 0))
+        (limits.partitions.compactionBytesMin, limits.partitions.emptiedBatchAgeMs) = (1, 2_000)
+        (limits.partitions.topicReviewMs, limits.partitions.followerReviewMs) = (200, 200)
+        let scene = TransactionCluster.current(seed: seed, limits: limits)
+        let cluster = scene.cluster
+        guard let id = scene.createTopic("states", partitions: 1, cleanup: .compact).first else {
+            return "a topic is refused"
+        }
+        let (early, all): (UInt64, UInt64) = (dice.pick(1...5), dice.pick(8...12))
+        for producer in 1...early { scene.publish(to: id, as: producer, key: [1]) }
+        guard
+            let absent = (0..<3).first(where: {
+                scene.ask(.offsetRequest(.init(partition: id, query: .latest)), at: $0)?.type == .error
+            })
+        else { return "no node follows" }
+        cluster.crash(absent, keeping: .max)
+        cluster.announce(absent, .dead)
+        for producer in early + 1...all { scene.publish(to: id, as: producer, key: [1]) }
+        func isJoined(_ node: Int) -> Bool { cluster.stores[node].allBatches(id).map(\.endOffset) == [all - 1, all] }
+        let others = (0..<3).filter { $0 != absent }
+        guard cluster.run(forMs: 20_000, until: { others.allSatisfy(isJoined) }) else { return "no gap is made" }
+        for node in others { cluster.crash(node, keeping: .max) }
+        for node in 0..<3 { cluster.restart(node) }
+        guard cluster.run(forMs: 20_000, until: { isJoined(absent) }) else { return "a replica does not catch up" }
+        return cluster.nodes[absent]?.counters.partitions.logTruncations == 0 ? nil : "a replica cuts committed records"
+    }
+
     /// A listing has exactly the live keys, with or without a silent member.
     func listAmongDeadKeys() -> String? {
         var (limits, dice) = (limits, Dice(seed: seed, 0))
@@ -107,8 +136,10 @@ struct AgeingDrill {
 }
 
 extension TransactionCluster {
-    func createTopic(_ name: String, partitions: UInt32, retentionMs: UInt64 = 0) -> [PartitionID] {
-        let settings = TopicConfiguration(partitions: partitions, retentionMs: retentionMs)
+    func createTopic(_ name: String, partitions: UInt32, retentionMs: UInt64 = 0, cleanup: Cleanup = .delete)
+        -> [PartitionID]
+    {
+        let settings = TopicConfiguration(partitions: partitions, retentionMs: retentionMs, cleanup: cleanup)
         guard case .topics(let made)? = ask(.createTopic(CreateTopic(name: name, configuration: settings))),
             let id = made.topics.first?.id
         else { return [] }
@@ -117,8 +148,8 @@ extension TransactionCluster {
 
     /// Sends a producer's first batch to the nodes in turn. Returns whether one has taken it.
     @discardableResult
-    func publish(to partition: PartitionID, as producer: UInt64) -> Bool {
-        let record = Record(key: nil, value: [1], timestampMs: 1)
+    func publish(to partition: PartitionID, as producer: UInt64, key: [UInt8]? = nil) -> Bool {
+        let record = Record(key: key, value: [1], timestampMs: 1)
         guard let batch = try? RecordBatch(records: [record], producerID: producer) else { return false }
         let request = Message.produce(Produce(partition: partition, batch: batch))
         return (0..<30).contains { ask(request, at: $0 % cluster.virtualNodes.count)?.type == .produced }

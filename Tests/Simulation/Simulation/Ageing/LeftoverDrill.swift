@@ -28,11 +28,26 @@ struct LeftoverDrill {
         guard let lasting = scene.createTopic("lasting", partitions: 1, retentionMs: 1_000).first,
             let before = live(0..<3, publishingTo: lasting), let after = live(3..<3 + Self.names, publishingTo: lasting)
         else { return "a request fails: \(scene.cluster.answers.suffix(1))" }
+        if let key = scene.cluster.stores.flatMap({ $0.registers.keys }).filter({ outlivesItsEnd($0, beside: lasting) })
+            .min()
+        {
+            return "\(key) outlives its end"
+        }
         let grown = after.filter { path, size in
             let fixed = Self.fixedSizes.first { path.drop { $0 != "." }.dropFirst().hasPrefix($0.0) }?.1
             return size > fixed ?? before[path, default: 0] + Self.margin
         }
         return grown.isEmpty ? nil : grown.map { "\($0) has grown to \($1)" }.sorted().joined(separator: ", ")
+    }
+
+    private func outlivesItsEnd(_ key: Key, beside lasting: PartitionID) -> Bool {
+        switch SystemKeys(key)?.end {
+        case .expiry: true
+        case .deletion:
+            !["lasting", "t"].map(TopicRegister.key).contains(key)
+                && ![lasting, scene.partition].map(PartitionConfiguration.key).contains(key)
+        case .constantRest, nil: false
+        }
     }
 
     /// Returns the sizes that remain.

@@ -39,7 +39,8 @@ extension MemoryStore {
     func expectComplete(_ batches: [RecordBatch], of partition: PartitionID) throws(StoreError) {
         try readFailures?.read()
         guard !damagedBatches.isEmpty, let logID = logFacts(partition)?.logID,
-            let batch = batches.first(where: { damagedBatches.contains(StoredBatch($0, partition, logID)) })
+            let batch = batches.first(where: { !$0.isGap && damagedBatches.contains(StoredBatch($0, partition, logID)) }
+            )
         else { return }
         throw .corruptBatches(
             "the batch of partition \(partition) at offset \(batch.baseOffset) is damaged",
@@ -78,7 +79,7 @@ extension MemoryStore {
             guard partition == nil || partition == log.partition else { return sum }
             return sum
                 + allBatches(log.partition).count {
-                    damagedBatches.contains(StoredBatch($0, log.partition, log.facts.logID))
+                    !$0.isGap && damagedBatches.contains(StoredBatch($0, log.partition, log.facts.logID))
                 }
         }
     }

@@ -35,7 +35,13 @@ package final class MemoryStore: NodeStore {
                 logs[id]?.batches += batches
                 for batch in batches { logs[id]?.producers.append(batch) }
             case .compact(let id, let compacted):
-                for batch in compacted {
+                for gap in compacted where gap.isGap {
+                    guard let stored = logs[id]?.batches, let first = stored.firstIndex(where: gap.covers),
+                        let last = stored.lastIndex(where: gap.covers), stored[last].endOffset == gap.endOffset
+                    else { continue }
+                    logs[id]?.batches.replaceSubrange(first...last, with: [gap.clipped(from: stored[first].baseOffset)])
+                }
+                for batch in compacted where !batch.isGap {
                     let place = logs[id]?.batches.firstIndex {
                         $0.baseOffset == batch.baseOffset && $0.endOffset == batch.endOffset && $0.epoch == batch.epoch
                     }
@@ -288,7 +294,7 @@ package final class MemoryStore: NodeStore {
         for batch in live.logs[partition]?.batches ?? [] where batch.endOffset > from && batch.baseOffset < limit {
             bytes += batch.encodedCount
             if !found.isEmpty, bytes > bytesMax { break }
-            found.append(batch)
+            found.append(batch.clipped(from: max(from, live.logs[partition]?.facts.firstOffset ?? 0)))
         }
         try expectComplete(found, of: partition)
         return found

@@ -61,6 +61,7 @@ extension Scenario {
         let keys = RecordKeys(count: count, markers: dice.chance(0.7) ? dice.pick(0...0.4) : 0)
         // What is sent again until it is answered makes good whatever a record cut off has superseded.
         let areNumbered = dice.chance(0.5)
+        if !areNumbered, dice.chance(0.7) { limits.partitions.emptiedBatchAgeMs = dice.pick(0...500) }
         for producer in plan.producers.indices {
             plan.producers[producer].keys = keys
             if !areNumbered { plan.producers[producer].isNumbered = false }
@@ -69,8 +70,11 @@ extension Scenario {
 }
 
 extension RecordBatch {
-    /// Whether two batches are the same one, but for what compaction has taken in one of them.
+    /// Whether two batches are the same one, but for what compaction has taken in one of them. A gap stands for many.
     func isSame(as other: RecordBatch) -> Bool {
+        if isGap || other.isGap {
+            return epoch == other.epoch && baseOffset < other.endOffset && other.baseOffset < endOffset
+        }
         guard isSparse || other.isSparse else { return self == other }
         return (baseOffset, count, epoch, appendedMs) == (other.baseOffset, other.count, other.epoch, other.appendedMs)
             && (producerID, sequence) == (other.producerID, other.sequence)
@@ -115,13 +119,18 @@ extension Simulator {
     /// In what two copies differ, beside what compaction has taken in one of them; nil for nothing. The newest record of a
     /// key is the same in both, where it does not say that the key is deleted: one that was deleted does not come back.
     func difference(_ one: [RecordBatch], _ other: [RecordBatch]) -> String? {
-        guard one.count == other.count else { return "batches \(ranges(one)) and \(ranges(other))" }
-        for (a, b) in zip(one, other) where !a.isSame(as: b) {
+        let (ours, theirs) = (byOffset(one), byOffset(other))
+        guard ours.map(\.offset) == theirs.map(\.offset) else { return "batches \(ranges(one)) and \(ranges(other))" }
+        for ((_, a), (_, b)) in zip(ours, theirs) where !a.isSame(as: b) {
             return "batch \(a.baseOffset)..<\(a.endOffset) of epoch \(a.epoch) and "
                 + "\(b.baseOffset)..<\(b.endOffset) of epoch \(b.epoch)"
         }
         let (left, right) = (living(one), living(other))
         return left == right ? nil : "the newest records of keys are \(left) and \(right)"
+    }
+
+    private func byOffset(_ batches: [RecordBatch]) -> [(offset: Offset, batch: RecordBatch)] {
+        batches.flatMap { batch in (batch.baseOffset..<batch.endOffset).map { ($0, batch) } }
     }
 
     private func ranges(_ batches: [RecordBatch]) -> String {

@@ -68,6 +68,7 @@ extension Scenario {
             (limits.transactions.slots, limits.transactions.overdueMs) = (4, limits.operationTimeoutMs / 2)
         }
         plan.policy.ownsTopic = plan.cleanup != .compaction && dice.chance(0.35)
+        if plan.policy.ownsTopic, plan.cleanup == .none, dice.chance(0.7) { plan.policy.lagMin = dice.pick(1...4) }
         queues = plan
     }
 }

@@ -9,11 +9,37 @@ extension Simulator {
         guard end > queues.freedEnd else { return }
         let start = max(exchange(&queues.freedEnd, with: end), queues.purgedEnd)
         statistics.add(.outcomes, "logs of queues freed")
+        var copied: Set<Offset> = []
+        for case .copy(let offset, _) in queues.attachments.keys where queues.policy.lagMin != nil {
+            copied.insert(offset)
+        }
         if let offset = queues.history.unhandled(before: end).first(where: {
-            $0 >= start && queues.log.removed[$0] == nil
+            $0 >= start && queues.log.removed[$0] == nil && !copied.contains($0)
         }) {
             fail("freed logs", "offset \(offset) is deleted before it is settled")
         }
+    }
+
+    /// The log is freed past a message that is delayed for an hour, and not past the later ones that are shelved soon after it.
+    func checkLaggard(_ plan: QueuePlan) {
+        guard let lagMin = plan.policy.lagMin else { return }
+        func append(_ count: UInt64, _ verdict: QueueVerdict?) {
+            for _ in 0..<count {
+                queues.verdicts[queues.log.end] = verdict
+                queues.log.append(key: nil)
+            }
+        }
+        let nack = QueueVerdict.nack(delayMs: Self.slowMs, reason: nil)
+        append(1, nack)
+        append(lagMin + 1, nil)
+        guard drain(plan, but: 1, "laggards") else { return }
+        // In a smaller window the message is on a shelf before it lags.
+        if plan.policy.windowMax >= 8, !cluster.run(forMs: 20_000, until: { queues.freedEnd == queues.log.end }) {
+            return fail("laggards", "a delayed message keeps the log from offset \(queues.freedEnd) on")
+        }
+        append(4, nack)
+        append(1, nil)
+        if drain(plan, but: 5, "laggards") { checkPurge(plan) }
     }
 
     /// The queue has messages in flight, delayed and perhaps shelved. The second purge is one that was long on its way.

@@ -343,7 +343,7 @@ extension Simulator {
 
     private func observe(_ state: QueueState, version: Ballot) {
         if version > queues.latest.version { queues.latest = (state, version) }
-        if queues.policy.ownsTopic { freeLog(before: state.settledEnd) }
+        if queues.policy.ownsTopic { freeLog(before: queues.policy.lagMin == nil ? state.settledEnd : state.copiedEnd) }
         if state.dead > queues.history.published.count {
             fail("dead letters", "\(state.dead) are settled, and \(queues.history.published.count) are published")
         }

@@ -131,6 +131,7 @@ extension Simulator {
         let end = queues.log.end
         if drain(plan, but: 0, "liveness") { checkProgress(plan) }
         if failures.isEmpty { checkPurge(plan) }
+        if failures.isEmpty, queues.latest.state.settledEnd == queues.log.end { checkLaggard(plan) }
         if failures.isEmpty { checkLateAck(plan) }
         if failures.isEmpty { checkWakeByNack(plan) }
         if failures.isEmpty { checkSingleWorker(plan) }

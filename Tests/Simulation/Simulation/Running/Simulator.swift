@@ -80,6 +80,7 @@ package final class Simulator: ClusterObserver {
         if features.contains(.transactions), scenario.seed % 3 != 0 { features.insert(.fourthRelease) }
         if scenario.limits.partitions.turnsMax == 1, scenario.seed % 3 != 0 { features.insert(.fourthRelease) }
         if features.contains(.fourthRelease) || scenario.slowerDisk != nil { features.insert(.sixthRelease) }
+        if scenario.limits.partitions.emptiedBatchAgeMs < 1_000 { features.insert(.sixthRelease) }
         if !features.isEmpty { cluster.features = features.union(.rollback) }
         cluster.tracesDetails = true
         cluster.batchesFrames = scenario.batchesFrames

@@ -12,7 +12,7 @@ struct TransactionDrill {
         case lostReleases, interruptedStreaks
         case unequalDisks, equalDisks, movedPromises, olderOwners
         case absentReplicas, oldPromises, frozenPublishers, latePublishes
-        case evictedProducers, deadKeys, minorityDeletions, leftovers
+        case evictedProducers, deadKeys, minorityDeletions, leftovers, gaps
     }
 
     let kind: Kind
@@ -63,6 +63,7 @@ struct TransactionDrill {
         case .evictedProducers: AgeingDrill(seed: seed, limits: shortLimits).evictProducers()
         case .deadKeys: AgeingDrill(seed: seed, limits: shortLimits).listAmongDeadKeys()
         case .minorityDeletions: AgeingDrill(seed: seed, limits: shortLimits).listDeletionOfMinority()
+        case .gaps: AgeingDrill(seed: seed, limits: shortLimits).returnWithinGap()
         case .leftovers: LeftoverDrill(seed: seed, limits: shortLimits).run()
         }
     }

@@ -121,7 +121,7 @@ def describe_queue(session: Session, queue: str, *, timeout: float | None = None
 
 
 def delete_queue(session: Session, queue: str, *, timeout: float | None = None) -> Plan[None]:
-    """Deletes a queue. Its dead letters stay, and so does its topic unless the queue owns it."""
+    """Deletes a queue. Its open dead letters stay, and so does its topic unless the queue owns it."""
     session = session.limited(timeout)
     yield from session.call(Request("DELETE", _path(queue), Safety.KEYED))
 

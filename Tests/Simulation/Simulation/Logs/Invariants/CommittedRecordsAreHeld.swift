@@ -111,7 +111,7 @@ struct CommittedRecordsAreHeld: Invariant {
     private func missing(_ wanted: [RecordBatch], of log: [RecordBatch], first: Offset) -> String? {
         var index = 0
         for batch in wanted where batch.baseOffset >= first {
-            while index < log.count, log[index].baseOffset < batch.baseOffset { index += 1 }
+            while index < log.count, log[index].endOffset < batch.endOffset { index += 1 }
             guard index < log.count, log[index].isSame(as: batch) else {
                 let other = index < log.count ? "has \(text(log[index]))" : "ends"
                 return "the committed \(text(batch)) is missing: the log \(other)"
