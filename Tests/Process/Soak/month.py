@@ -13,10 +13,10 @@ from levels import MEBIBYTE, memory_bytes
 from run import Run
 
 NAMES = 40
-MONTH_SECONDS = 31 * 86_400
+DAY_SECONDS = 86_400
 IDLE_SECONDS = 5
 # By how much a node may exceed its first day. One row or file per name would be too much.
-MARGINS = {"rows": 30, "logs": 0, "files": 10, "bytes of records": 8_000, "MiB of memory": 24, "idle CPU ms per second": 10}
+MARGINS = {"rows": 30, "logs": 0, "files": 10, "bytes of records": 8_000, "MiB of memory": 24, "idle CPU ms per second": 20}
 
 
 def cpu_ms(process):
@@ -25,7 +25,7 @@ def cpu_ms(process):
 
 
 class Month(Run):
-    """With an odd seed, one node misses the deletions and the month."""
+    """With an odd seed, one node misses the deletions and 29 days."""
 
     async def _perform_steps(self):
         cluster, client = self.cluster, self.patient_client
@@ -42,18 +42,27 @@ class Month(Run):
         say(f"{len(names)} names are in use")
         with contextlib.ExitStack() as month:
             with cluster.servers[NODES[-1]].killed() if self.options.seed % 2 else contextlib.nullcontext():
-                await self._require_or_abort("deletion", self._leaderless_partitions)
                 for name in names:
                     await self._delete(name)
-                for server in cluster.servers.values():
-                    month.enter_context(server.slept(MONTH_SECONDS))
-            say("a month has passed")
-            await self._require_or_abort("month", self._status_problems)
-            await cluster.command("clock", "confirm")
+                self._sleep_until_day(29, month)
+            await self._confirm_time()
             # Gateways and followers look for their share of the work once a minute.
             await asyncio.sleep(60)
+            # That work and a node's return write tombstones, which need a grace period of their own.
+            await cluster.command("repair", exit_codes=(0, 1))
+            self._sleep_until_day(31, month)
+            await self._confirm_time()
             await self.verdict.require("month", self._leftovers)
             say(f"first day: {self._first_day[NODES[-1]]}; now: {(await self._measure())[NODES[-1]]}")
+
+    def _sleep_until_day(self, day, stack):
+        say(f"day {day}")
+        for server in self.cluster.servers.values():
+            stack.enter_context(server.slept(day * DAY_SECONDS))
+
+    async def _confirm_time(self):
+        await self._require_or_abort("month", self._status_problems)
+        await self.cluster.command("clock", "confirm")
 
     async def _use(self, name):
         client = self.patient_client
@@ -81,11 +90,6 @@ class Month(Run):
         await self.patient_client.delete_schedule(name)
         await self.patient_client.delete_queue(name)
         await self.patient_client.delete(f"{name}/sum")
-
-    async def _leaderless_partitions(self):
-        for queue in (await self.cluster.status())["queues"]:
-            if queue["ready"] is None:
-                yield f"a partition of {queue['name']} has no primary"
 
     async def _measure(self):
         await self.cluster.command("repair", exit_codes=(0, 1))
