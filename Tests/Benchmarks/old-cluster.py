@@ -5,7 +5,8 @@
     Tests/Benchmarks/old-cluster.py .build/release/stormo publishes
     Tests/Benchmarks/old-cluster.py .build/release/stormo queues
 
-The past is written over the wire protocol, where each publish is a producer of its own, as one with a write id is."""
+The past is written over the wire protocol, where each publish is a producer of its own, as one with a write id is.
+The Python client is this checkout's, and needs httptools."""
 
 import argparse
 import contextlib
