@@ -73,7 +73,7 @@ package enum Mutation: String, CaseIterable, Sendable {
     /// The nodes have one time, which never goes back.
     case nodesDriftApart, timeForgetsFloor
     /// The time steps only before a node serves, and retention doubts the step.
-    case wokenNodeServes, lateFloorStepsTime, outageAgesAtOnce, withdrawnOutageAges
+    case wokenNodeServes, pausedNodeServes, lateFloorStepsTime, outageAgesAtOnce, withdrawnOutageAges
     /// A new owner takes its copy from replicas that do not know the joint epoch yet.
     case copyBeforeJointEpoch
     /// A new owner copies from one replica.
@@ -226,6 +226,8 @@ package enum Mutation: String, CaseIterable, Sendable {
     case backupCountsRecovering
     /// A backup reads a log that is not in the in-sync set.
     case backupReadsAnyLog
+    /// A restarted follower takes its log for complete at a new primary's high watermark.
+    case watermarkConfirmsLog
     /// A backup ignores the plans of committed transactions.
     case backupSkipsSlots
     /// A backup appends a plan's batch although the log has it.
@@ -258,7 +260,8 @@ package enum Mutation: String, CaseIterable, Sendable {
     package static let ofClocks: [Mutation] = [
         .minorityMovesTime, .loneNodeSetsTime, .loneFloorMovesTime, .startIgnoresRunningNodes, .slewIsUnbounded,
         .leapFollowedAtOnce, .leapStepsTime, .startForgetsLead, .leapNeverFollowed, .timeOfDayStaysAhead,
-        .nodesDriftApart, .timeForgetsFloor, .wokenNodeServes, .lateFloorStepsTime, .outageAgesAtOnce,
+        .nodesDriftApart, .timeForgetsFloor, .wokenNodeServes, .pausedNodeServes, .lateFloorStepsTime,
+        .outageAgesAtOnce,
         .withdrawnOutageAges,
     ]
 

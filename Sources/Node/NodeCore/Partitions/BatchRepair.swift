@@ -85,6 +85,12 @@ extension PartitionReplicas {
     /// Only a follower can replace its log. A damaged batch that is not committed stops all publishes, so any successor is better.
     private mutating func resignIfStalled(_ partition: Partition, _ repair: LogRepair, _ context: inout NodeContext) {
         guard let primary = partition.primary, repair.isStalled(nowMs: context.nowMs) else { return }
+        // No older follower will send a copy, and a backup or the scrubber may be the only reader of the batch.
+        if !partition.isDamaged, !primary.followers.isEmpty,
+            primary.followers.allSatisfy({ context.peers.lacks(.batchRepair, at: $0.node) })
+        {
+            _ = noticeLogDamage(partition, .corrupt("no other replica can send single batches"), &context)
+        }
         let ready = readySuccessors(of: primary, context)
         let stopsPublishes = repair.damagedEnd > primary.highWatermark
         guard let successor = ready.first(where: repair.verifiedPeers.contains) ?? (stopsPublishes ? ready.first : nil)

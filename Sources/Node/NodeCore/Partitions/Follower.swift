@@ -47,6 +47,7 @@ extension PartitionReplicas {
         if append.epoch > epoch || isNew {
             // Durable before anything is answered under it.
             partition.log?.facts.epoch = append.epoch
+            if !Mutation.watermarkConfirmsLog.isOn { partition.epochStart = append.previousEnd }
             if !Mutation.epochNotDurable.isOn || isNew { saveFacts(of: partition, context) }
             if Mutation.truncatesByWatermark.isOn, let log = partition.log, log.facts.highWatermark < log.end {
                 let offset = log.facts.highWatermark
@@ -133,7 +134,7 @@ extension PartitionReplicas {
             partition.lastChange = context.store.apply(.append(partition.id, Array(fresh)))
         }
         let matchedEnd = append.batches.last?.endOffset ?? append.previousEnd
-        if matchedEnd >= append.highWatermark { partition.isLogConfirmed = true }
+        if matchedEnd >= max(append.highWatermark, partition.epochStart) { partition.isLogConfirmed = true }
         if let log = partition.log, matchedEnd >= log.facts.highWatermark { partition.follower?.refusedEpoch = nil }
         if let known = partition.log?.facts.highWatermark {
             partition.log?.facts.highWatermark = max(known, min(append.highWatermark, matchedEnd))

@@ -52,6 +52,9 @@ final class Partition {
     var repair: LogRepair?
     /// Whether the log was found complete since the node's start: by a primary's append, or by winning an election.
     var isLogConfirmed = false
+    /// Where the first append of the latest epoch stood. A new primary's high watermark may lie below records that its predecessor
+    /// has acknowledged, but the end of its log does not.
+    var epochStart: Offset = 0
     /// `PartitionConfiguration.uncleanEpoch` as last read.
     var uncleanEpoch: LogEpoch = 0
     /// The high watermark that the periodic save has stored last, and when the next save is due.

@@ -24,6 +24,7 @@ struct PromisesStay: Invariant {
             // Who copies takes over what was accepted before his own promises were given.
             let isCopying =
                 cluster.virtualNodes[node].node?.ring?.next != nil || cluster.virtualNodes[node].store.hasLostState
+                || cluster.virtualNodes[node].store.fact(.stateLoss)?.isEmpty == false
             if now > was, now < before.promised, !isCopying {
                 return
                     "n\(node + 1) accepts \(Trace.ballot(now)) for \(key) though it has promised \(Trace.ballot(before.promised))"
