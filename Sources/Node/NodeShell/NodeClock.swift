@@ -46,7 +46,7 @@ struct NodeClock {
     /// A request can be the first thing that a woken node sees, so this looks for a suspension too.
     mutating func now() -> NodeTime {
         let nowMs = SystemClock.monotonicMs
-        if exchange(&awakeMs, with: nowMs) != nowMs, cluster.hasSlept(suspendedMs: SystemClock.suspendedMs) {
+        if exchange(&awakeMs, with: nowMs) != nowMs, cluster.needsReview(at: Self.host) {
             reviewCluster()
         }
         return cluster.time(atMs: nowMs)
@@ -67,7 +67,7 @@ struct NodeClock {
 
     private mutating func reviewCluster(isConfirmed: Bool = false) {
         let host = Self.host
-        if cluster.hasSlept(suspendedMs: host.suspendedMs) { nextPollMs = 0 }
+        if cluster.needsReview(at: host) { nextPollMs = 0 }
         cluster.review(at: host, isConfirmed: isConfirmed)
         mayAgesDiffer = true
     }

@@ -52,8 +52,10 @@ package struct ClusterClock: Sendable {
     private var leapSinceMs: UInt64?
     /// The offset up to which the host says that it has slept. The node serves nothing until it has settled that.
     private var sleptToMs: Int64?
-    /// When the host last woke, by the monotonic clock. Readings that were requested until then are void.
+    /// When the host last woke or its clock leapt ahead, by the monotonic clock. Readings that were requested until then are void.
     private var wokeMs: UInt64?
+    /// Whether the node has yet to hear if the others ran on, while its host stood still as a virtual machine.
+    private var mayHavePaused = false
     /// The outages that retention does not count yet, and the monotonic time at which it does.
     private var doubtedMs: UInt64
     private var doubtEndMs = UInt64.max
@@ -98,8 +100,12 @@ package struct ClusterClock: Sendable {
     /// It changes only in a review.
     package var recordAges: RecordAges { RecordAges(leads: leads, doubtedMs: doubtedMs) }
 
-    /// Whether the host has been suspended since the last review. Another one must then precede the node's next step.
-    package func hasSlept(suspendedMs: UInt64) -> Bool { suspendedMs > host.suspendedMs + UInt64(leapMsMin) }
+    /// Whether the host may have stood still since the last review. Another one must then precede the node's next step.
+    package func needsReview(at now: HostClocks) -> Bool {
+        hasSlept(suspendedMs: now.suspendedMs) || now.offsetMs > host.offsetMs + leapMsMin
+    }
+
+    private func hasSlept(suspendedMs: UInt64) -> Bool { suspendedMs > host.suspendedMs + UInt64(leapMsMin) }
 
     /// Returns the response to a `timeRequest`.
     package func reading(at host: HostClocks) -> TimeReading {
@@ -127,7 +133,11 @@ package struct ClusterClock: Sendable {
 
     /// Corrects the time by the latest readings. With `isConfirmed`, an operator vouches for the clocks of the hosts that answer.
     package mutating func review(at host: HostClocks, isConfirmed: Bool = false) {
-        if hasSlept(suspendedMs: host.suspendedMs) { beginWaking(at: host) }
+        if hasSlept(suspendedMs: host.suspendedMs) {
+            beginWaking(at: host)
+        } else if needsReview(at: host), standing.isKnown, !isConfirmed, !Mutation.pausedNodeServes.isOn {
+            (samples, wokeMs, gatheringEndMs, mayHavePaused) = ([], host.monotonicMs, nil, true)
+        }
         let previous = exchange(&self.host, with: host)
         samples.removeAll { $0.receivedMs + Self.sampleAgeMsMax < host.monotonicMs }
         if decision == nil {
@@ -146,7 +156,8 @@ package struct ClusterClock: Sendable {
             followHosts(sinceMs: previous.monotonicMs, isConfirmed: isConfirmed)
         }
         if isConfirmed || host.monotonicMs >= doubtEndMs { doubtedMs = 0 }
-        standing = floorMs > nowMs ? .behindOwnFloor : .agreed
+        if mayHavePaused, gather(poll) || isConfirmed { mayHavePaused = false }
+        standing = mayHavePaused ? .awaited : floorMs > nowMs ? .behindOwnFloor : .agreed
     }
 
     private func timeMs(atMs monotonicMs: UInt64) -> UInt64 {

@@ -1,7 +1,8 @@
 import NodeCore
+import QueueCore
 import Wire
 
-/// Clients use keys, locks, watches, topics and transactions under unique names, and delete what they have made. Once every period has
+/// Clients use keys, locks, watches, topics, transactions, timers and queues' states and signals under unique names, and delete what they have made. Once every period has
 /// passed, no row and no table of a node may have grown with the number of names. On every other run a node misses the deletions.
 struct LeftoverDrill {
     private static let names = 24
@@ -61,7 +62,10 @@ struct LeftoverDrill {
             cluster.announce(absent, .dead)
         }
         for number in numbers {
-            let deletions = [.deleteTopic(DescribeTopics(name: "t\(number)")), Message.delete(Key("\(number)/sum"))]
+            let deletions = [
+                .deleteTopic(DescribeTopics(name: "t\(number)")), Message.delete(Key("\(number)/sum")),
+                .delete(Self.queueState(number)),
+            ]
             guard deletions.allSatisfy({ succeeds($0, at: 0) }) else { return nil }
         }
         cluster.run(forMs: 5_000)
@@ -75,11 +79,16 @@ struct LeftoverDrill {
         }
     }
 
+    private static func queueState(_ number: Int) -> Key {
+        QueueKey.state(queue: "q\(number)", id: UInt64(number), partition: 0).key
+    }
+
     private func use(_ number: Int) -> Bool {
         let missing = Condition.version(Ballot(time: HybridTime(1), node: NodeID(1)))
         let changes: [(Key, RegisterChange)] = [
             (Key("\(number)/session"), .put(value: [1], ttlMs: 1_000, condition: .absent)),
             (Key("\(number)/refused"), .put(value: [1], ttlMs: nil, condition: missing)),
+            (Self.queueState(number), .put(value: [1], ttlMs: nil, condition: .absent)),
             (SystemKeys.lock.key("\(number)"), .acquire(owner: "a", ttlMs: 1_000)),
         ]
         let requests: [Message] =
@@ -91,7 +100,16 @@ struct LeftoverDrill {
         }
         var transaction = scene.increment([Key("\(number)/sum")], publishing: true)
         transaction.batches[0].partition = first
-        return (requests + [.transact(transaction)]).allSatisfy { succeeds($0, at: number % 3) }
+        let delayed = WaitingRecord(Record(key: nil, value: [1], timestampMs: 1), hasPointer: true)
+        guard let stored = try? delayed.encoded() else { return false }
+        let (timer, dueMs) = (TimerID(topic: "lasting", "\(number)"), scene.cluster.wallMs + 1_000)
+        transaction.writes +=
+            [.init(key: timer.key(dueMs: dueMs), kind: .put, value: stored)] + timer.repointing(to: dueMs, from: nil)
+        let interests = ChangeInterests(
+            session: UInt64(number), sequence: 0, added: [first.topic.rawValue, UInt64(number)], removed: [])
+        return ([.changeInterests(interests)] + requests + [.transact(transaction)]).allSatisfy {
+            succeeds($0, at: number % 3)
+        }
     }
 
     /// Like a client, it repeats a request after `notReady`: a deletion may meet the election that the absent node has caused.

@@ -19,8 +19,6 @@ final class ClockCluster {
         var oldFloorMs: UInt64?
         var leads = LeadHistory()
         var doubtedMs: UInt64 = 0
-        /// Whether it has stood still as a virtual machine, which none of its clocks shows, and has not caught up.
-        var wasPaused = false
     }
 
     static let stepMs: UInt64 = 100
@@ -61,9 +59,12 @@ final class ClockCluster {
         for index in indexes { hosts[index].errorMs = errorMs }
     }
 
-    func confirm(at index: Int) {
-        let clocks = clocks(of: index)
-        hosts[index].clock?.review(at: clocks, isConfirmed: true)
+    /// As `stormo clock confirm` does, it tells every node.
+    func confirm() {
+        for index in hosts.indices {
+            let clocks = clocks(of: index)
+            hosts[index].clock?.review(at: clocks, isConfirmed: true)
+        }
     }
 
     /// Gives up what has been written so far: hosts that all boot ahead look like an outage.
@@ -108,8 +109,7 @@ final class ClockCluster {
                 require(
                     errorMs - (leastAheadMs ?? errorMs) <= 1_000, "duration",
                     "n\(index + 1) has skipped ahead to \(errorMs) ms")
-                if hosts[index].clock?.hostErrorMs == nil { hosts[index].wasPaused = false }
-                if !hosts[index].wasPaused { leastAheadMs = min(leastAheadMs ?? errorMs, errorMs) }
+                leastAheadMs = min(leastAheadMs ?? errorMs, errorMs)
                 require(time.wallMs >= hosts[index].floorMs, "order", "the time of n\(index + 1) has gone back")
                 (hosts[index].floorMs, hosts[index].oldFloorMs) = (time.wallMs, nil)
             }
@@ -144,6 +144,7 @@ final class ClockCluster {
                 clock.record(reading, of: id(other), sentMs: nowMs - delayMs(), receivedMs: nowMs + delayMs())
             }
         }
+        if clock.needsReview(at: clocks(of: index)) { hosts[index].nextPollMs = 0 }
         clock.review(at: clocks(of: index))
         hosts[index].clock = clock
         return time(of: index)

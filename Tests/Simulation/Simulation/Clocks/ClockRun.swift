@@ -90,7 +90,7 @@ final class ClockRun {
         let aheadMs = leapMs()
         cluster.setClocks(of: most, aheadByMs: aheadMs)
         cluster.run(forMs: 2_000, "brief leap", aheadMs: Self.right, earlyMs: Self.earlyMsMax)
-        if dice.chance(0.5) { cluster.confirm(at: all.upperBound - 1) } else { cluster.run(forMs: waitMs) }
+        if dice.chance(0.5) { cluster.confirm() } else { cluster.run(forMs: waitMs) }
         cluster.run(forMs: 3_000)
         cluster.requireTimeOfDay(aheadByMs: aheadMs, "lasting leap")
     }
@@ -153,7 +153,6 @@ final class ClockRun {
         default:
             let running = all.filter { _ in dice.chance(0.3) }
             for index in running { cluster.hosts[index].monotonicMs += Self.yearMs }
-            for index in all { cluster.hosts[index].wasPaused = !running.contains(index) }
             isNoticed = !running.isEmpty
         }
         cluster.run(forMs: 6_000, "long sleep", aheadMs: .min...Self.right.upperBound)
