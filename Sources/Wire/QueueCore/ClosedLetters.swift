@@ -6,11 +6,13 @@ package struct ClosedLetters: Hashable, Sendable {
     private static let rangesMax = 32_768
 
     /// The incarnation of the dead-letter topic to which the offsets belong.
-    package var topicID: TopicID?
+    package private(set) var topicID: TopicID?
     /// The queue's own letters that were closed, in any topic.
     package var count: UInt64 = 0
     /// For each partition, in order and with gaps between them.
     private var ranges: [[Range<Offset>]] = []
+    /// `LogCuts.epoch` of the partitions whose unclean elections the ranges have followed.
+    private var cutEpochs: [UInt32: LogEpoch] = [:]
 
     package init() {}
 
@@ -19,13 +21,26 @@ package struct ClosedLetters: Hashable, Sendable {
 
     /// Forgets the offsets unless they belong to this topic.
     package mutating func attach(to topic: TopicID?) {
-        if topicID != topic { (topicID, ranges) = (topic, []) }
+        if topicID != topic { (topicID, ranges, cutEpochs) = (topic, [], [:]) }
     }
 
     /// Carries the offsets over to a restored topic. Those from its `ends` on are forgotten, since new letters will take them.
     package mutating func move(to topic: TopicID, ends: [Offset]) {
-        topicID = topic
-        ranges = zip(ranges, ends).map { closed, end in closed.map { $0.clamped(to: 0..<end) }.filter { !$0.isEmpty } }
+        (topicID, cutEpochs) = (topic, [:])
+        ranges = zip(ranges, ends).map(Self.clamped)
+    }
+
+    /// Forgets the offsets that unclean elections have given to other letters. Each election counts once.
+    package mutating func follow(_ cuts: [UInt32: LogCuts]) {
+        for (partition, cuts) in cuts.sorted(by: { $0.key < $1.key }) {
+            guard let end = cuts.end(since: cutEpochs[partition] ?? 0) else { continue }
+            cutEpochs[partition] = cuts.epoch
+            if partition < ranges.count { ranges[Int(partition)] = Self.clamped(ranges[Int(partition)], below: end) }
+        }
+    }
+
+    private static func clamped(_ ranges: [Range<Offset>], below end: Offset) -> [Range<Offset>] {
+        ranges.map { $0.clamped(to: 0..<end) }.filter { !$0.isEmpty }
     }
 
     /// Counts the offsets of a log that are not closed.
@@ -55,11 +70,18 @@ package struct ClosedLetters: Hashable, Sendable {
         ranges[index].replaceSubrange(touching, with: [joined])
     }
 
+    /// Version 2 adds the epochs, and is written only if there is one.
     package var encoded: [UInt8] {
         var writer = ByteWriter()
-        writer.integer(UInt8(1))
+        writer.integer(UInt8(cutEpochs.isEmpty ? 1 : 2))
         writer.optional(topicID) { $0.integer($1.rawValue) }
         writer.varint(count)
+        if !cutEpochs.isEmpty {
+            writer.list(cutEpochs.sorted { $0.key < $1.key }) { writer, cut in
+                writer.integer(cut.key)
+                writer.integer(cut.value)
+            }
+        }
         for (partition, closed) in ranges.enumerated() {
             for range in closed {
                 writer.integer(UInt16(partition))
@@ -72,10 +94,18 @@ package struct ClosedLetters: Hashable, Sendable {
 
     /// Reads the stored form; throws for another version and for damaged bytes.
     package init(_ bytes: [UInt8]) throws(WireError) {
-        self = try ByteReader.read(bytes, version: 1, of: "a queue's closed letters") { reader throws(WireError) in
+        let version: UInt8 = bytes.first == 2 ? 2 : 1
+        self = try ByteReader.read(bytes, version: version, of: "a queue's closed letters") {
+            reader throws(WireError) in
             var closed = ClosedLetters()
             if try reader.bool("topic id") { closed.topicID = TopicID(try reader.integer("topic id")) }
             closed.count = try reader.varint("closed letters")
+            if version == 2 {
+                let cuts = try reader.list("cuts", max: WireLimits.partitionsMax) { reader throws(WireError) in
+                    (try reader.integer("partition", as: UInt32.self), try reader.integer("epoch", as: LogEpoch.self))
+                }
+                closed.cutEpochs = Dictionary(cuts, uniquingKeysWith: max)
+            }
             while reader.remaining > 0 {
                 let (partition, first) = (try reader.integer("partition", as: UInt16.self), try reader.varint("offset"))
                 closed.close(first..<first + (try reader.varint("length")), in: UInt32(partition))

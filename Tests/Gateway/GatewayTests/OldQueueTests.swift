@@ -88,6 +88,24 @@ import Wire
         }
     }
 
+    @Test func `a letter at an offset that an unclean election has reused is open, and stays`() async throws {
+        try await QueueClients.with(nil) { clients in
+            let client = clients.a
+            try await create(client)
+            for _ in 0..<2 { try await addLetter(clients) }
+            _ = try await client.discard("q", ids: nil)
+            let partition = PartitionID(topic: try #require(await client.topic("q.dead")).id, index: 0)
+            _ = try await client.update(PartitionConfiguration.key(partition)) { stored in
+                guard var cut = stored.flatMap({ PartitionConfiguration($0.value) }) else { return .keep }
+                cut.uncleanEpoch = cut.epoch
+                cut.cuts.add(epoch: cut.epoch, end: 1)
+                return .set(cut.encoded)
+            }
+            #expect(try await expiredLetters(client, atMs: client.router.nowMs + 2 * LetterExpiry.keptMs) == 1)
+            for open in [1, 0] { #expect(try await client.discard("q", ids: nil).count == open) }
+        }
+    }
+
     @Test func `later discards do not keep earlier letters`() async throws {
         try await QueueClients.with(nil) { clients in
             try await create(clients.a)

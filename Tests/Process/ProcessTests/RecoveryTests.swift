@@ -41,6 +41,31 @@ extension ProcessTests {
             }
         }
 
+        @Test func `a seek just after a restore keeps a job that only its copy holds`() async throws {
+            let directory = try TestDirectory()
+            try await withNode { cluster, client in
+                let settings = QueueConfiguration(topic: "jobs", attemptsMax: QueueConfiguration.unlimitedAttempts)
+                _ = try await client.ensureQueue(
+                    "q", settings, owning: TopicConfiguration(partitions: 1, retentionMs: 0))
+                try await publish(["bad"] + Array(repeating: "good", count: 200), to: "jobs", by: client)
+                try await eventually("the log is empty", within: 90) {
+                    let messages = try await client.receive(from: "q", max: 500)
+                    try await client.ack(messages.filter { $0.position.offset > 0 }.map(\.receipt), in: "q")
+                    try await client.nack(
+                        messages.filter { $0.position.offset == 0 }.map(\.receipt), in: "q", delayMs: 0)
+                    return try await client.find("jobs", partition: 0, .earliest).firstOffset == 201
+                }
+                try await cluster.expect("backup save \(directory.path)/backups")
+            }
+            try await withNode { cluster, client in
+                try await cluster.expect("backup restore \(directory.path)/backups")
+                for place in [OffsetQuery.earliest, .time(client.timeOfDayMs)] {
+                    #expect(try await client.seek(queue: "q", to: place).map(\.offset) == [201])
+                }
+                #expect(texts(try await receive(1, by: client)) == ["bad"])
+            }
+        }
+
         @Test func `a restore keeps append times and saved receipts, and later receipts settle nothing`() async throws {
             let directory = try TestDirectory()
             let backups = "\(directory.path)/backups"

@@ -103,6 +103,13 @@ import Wire
         #expect(try ClosedLetters(letters) == closed && closed.encoded == letters)
         #expect([1, 5, 9].map { closed.firstOpen(from: $0, in: 1) } == [5, 5, 10])
         #expect(closed.countOpen(among: 4..<12, in: 1) == 6)
+        var cuts = LogCuts()
+        cuts.add(epoch: 7, end: 4)
+        closed.follow([1: cuts])
+        closed.close(8..<9, in: 1)
+        closed.follow([1: cuts])
+        let rewound = try bytes("02 01 1100000000000000 04 01000000 01000000 07000000 0100 00 04 0100 08 01")
+        #expect(try ClosedLetters(rewound) == closed && closed.encoded == rewound)
         closed.move(to: TopicID(0x12), ends: [0, 3])
         #expect([1, 9].map { closed.firstOpen(from: $0, in: 1) } == [3, 9])
     }

@@ -118,7 +118,7 @@ extension MessageReport {
         if let stored = try await client.get(QueueKey.letters(queue: queue.name, id: definition.id).key) {
             do { closed = try ClosedLetters(stored.value) } catch { throw QueueDirectory.unreadable(queue.name, error) }
         }
-        closed.attach(to: letters.id)
+        try await closed.follow(letters, client: client)
         let place = match.position
         let isOpen = closed.firstOpen(from: place.offset, in: place.partition) == place.offset
         letter = Letter(topic: letters.name, position: place, storedMs: match.appendedMs, isOpen: isOpen)

@@ -22,12 +22,13 @@ struct LetterTopic {
         let name = definition.deadLetterTopic
         guard definition.policy.ownsTopic, name == QueueConfiguration.defaultDeadLetterTopic(of: queue),
             let stored = try await client.get(QueueKey.letters(queue: queue, id: definition.id).key),
-            let letters = try? ClosedLetters(stored.value), letters.count > 0,
+            var letters = try? ClosedLetters(stored.value), letters.count > 0,
             let register = try await client.get(TopicRegister.key(name)).flatMap({ TopicRegister($0.value) }),
             register.id == letters.topicID, register.owner == nil, register.configuration.keepsEverything,
             let topic = try await client.topic(name), topic.id == register.id
         else { return nil }
         let logs = try await client.offsets(of: topic)
+        letters.follow(try await TopicPast.cuts(of: topic.id, client: client))
         (self.client, self.queue, self.definition, self.topic, self.logs) = (client, queue, definition, topic, logs)
         expiry = register.letters ?? LetterExpiry()
         closed = LetterExpiry.Mark(

@@ -265,30 +265,35 @@ struct QueueDirectory: Sendable {
         if let partition, Int(partition) >= topic.partitions.count {
             throw .invalid(.partition, "expected 0 to \(topic.partitions.count - 1), found \(partition)")
         }
-        let positions = try await find(place, in: partition.map { [$0] } ?? topic.partitions.map(\.index), of: topic)
-        _ = try await positions.mapConcurrently { position throws(QueueError) in
-            var policy = definition.policy
-            policy.copyLaggards(in: topic.configuration)
-            let start = try await startBeforeLog(place, foundAt: position, in: queue)
-            try await updateState(of: name, definition, position.partition) {
-                $0.follow(queue.past.cuts[position.partition] ?? LogCuts(), nowMs: client.router.nowMs)
-                $0.seek(to: position.offset, keepingCopiesFrom: start ?? position.offset, policy)
+        let origin = try await inCluster { () throws(ClientError) in
+            definition.policy.ownsTopic ? try await client.origin(of: topic) : nil
+        }
+        let partitions = partition.map { [$0] } ?? topic.partitions.map(\.index)
+        let answers = try await partitions.mapConcurrently { index throws(QueueError) in
+            try await inCluster { () throws(ClientError) in
+                try await client.router.find(topic.name, partition: index, place, incarnation: topic.id)
             }
         }
-        return positions
+        return try await Array(zip(partitions, answers)).mapConcurrently { answer throws(QueueError) in
+            let (index, found) = answer
+            var policy = definition.policy
+            policy.copyLaggards(in: topic.configuration)
+            // A restored log begins with a gap in place of the freed records.
+            let gapEnd = origin?.ancestors.first?.offsets.dropFirst(Int(index)).first?.lowerBound ?? 0
+            let first = max(found.firstOffset, min(gapEnd, found.highWatermark))
+            let isAtStart = policy.ownsTopic && found.offset <= first
+            let (offset, start) = isAtStart ? (first, Self.start(of: place, before: found)) : (found.offset, nil)
+            try await updateState(of: name, definition, index) {
+                $0.follow(queue.past.cuts[index] ?? LogCuts(), nowMs: client.router.nowMs)
+                $0.seek(to: offset, keepingCopiesFrom: start ?? offset, policy)
+            }
+            return RecordPosition(partition: index, offset: offset)
+        }
     }
 
-    /// The offset that a seek asks for, if an owned log may have been freed past unsettled messages there.
-    private func startBeforeLog(_ place: OffsetQuery, foundAt position: RecordPosition, in queue: OpenQueue)
-        async throws(QueueError) -> Offset?
-    {
-        guard queue.definition.policy.ownsTopic else { return nil }
-        let log = try await inCluster { () throws(ClientError) in
-            try await client.router.find(
-                queue.topic.name, partition: position.partition, .earliest, incarnation: queue.topic.id)
-        }
-        guard position.offset <= log.firstOffset else { return nil }
-        return switch place {
+    /// The offset that a seek asks for if it ends at the start of an owned log, which may have been freed past unsettled messages.
+    private static func start(of place: OffsetQuery, before log: OffsetAnswer) -> Offset? {
+        switch place {
         case .earliest, .time: 0
         case .latest: nil
         case .last(let count): log.highWatermark - min(count, log.highWatermark)
@@ -298,7 +303,12 @@ struct QueueDirectory: Sendable {
 
     /// Sets a topic's queues back after an unclean election, which wakes their waiting workers. Otherwise the next receive does.
     func followCuts(of topic: String, partition: UInt32) async throws(QueueError) {
-        for queue in try await QueueListing(client: client).scan(nil) where queue.definition.topic == topic {
+        let queues = try await QueueListing(client: client).scan(nil)
+        for queue in queues where queue.definition.deadLetterTopic == topic && queue.letters != nil {
+            // The next redrive or discard makes up for a failure.
+            try? await QueueLetters.followCuts(of: OpenQueue(queue.name, client: client))
+        }
+        for queue in queues where queue.definition.topic == topic {
             guard let id = queue.definition.topicID else { continue }
             let cuts = try await inCluster { () throws(ClientError) in
                 try await client.require(.rewoundQueues)
@@ -337,7 +347,11 @@ struct QueueDirectory: Sendable {
             }
             if var letters = queue.letters, letters.topicID != nil {
                 _ = try await inCluster { () throws(ClientError) in
-                    letters.topicID = try await client.topic(definition.deadLetterTopic)?.id
+                    if let restored = try await client.topic(definition.deadLetterTopic) {
+                        letters.move(to: restored.id, ends: try await client.offsets(of: restored).map(\.upperBound))
+                    } else {
+                        letters.attach(to: nil)
+                    }
                     return try await client.put(
                         QueueKey.letters(queue: queue.name, id: definition.id).key, letters.encoded)
                 }

@@ -40,7 +40,13 @@ struct QueueLetters {
             do { closed = try ClosedLetters(stored.value) } catch { throw QueueDirectory.unreadable(queue.name, error) }
             version = stored.version
         }
-        closed.attach(to: topic?.id)
+        try await closed.follow(topic, client: queue.client)
+    }
+
+    /// Stores what an unclean election of the dead-letter topic has changed, for listings and backups.
+    static func followCuts(of queue: OpenQueue) async throws(QueueError) {
+        var letters = try await inCluster { () throws(ClientError) in try await QueueLetters(queue) }
+        try await letters.save(counting: 0)
     }
 
     /// Keeps the letters of a deleted queue from its successor, in whose topic their offsets may mean other records.
@@ -51,7 +57,7 @@ struct QueueLetters {
             let topic = try await client.topic(definition.deadLetterTopic)
         else { return }
         var closed = ClosedLetters()
-        closed.attach(to: topic.id)
+        try await closed.follow(topic, client: client)
         for partition in topic.partitions {
             closed.close(0..<(partition.extent?.highWatermark ?? 0), in: partition.index)
         }

@@ -176,13 +176,11 @@ struct QueueListing: Sendable {
     /// Reads one queue, or all of them in the order of their names. More than `max` registers are an error.
     func scan(_ name: String?, max: Int = .max) async throws(QueueError) -> [Found] {
         let prefix = name.map(QueueKey.prefix(of:)) ?? QueueKey.prefix
-        return try await inCluster { () throws(ClientError) in
-            try Self.decode(await client.scanAll(prefix: prefix.description, max: max))
-        }
+        return try await inCluster { () throws(ClientError) in try await all(under: prefix, max: max) }
     }
 
-    func all() async throws(ClientError) -> [Found] {
-        try Self.decode(await client.scanAll(prefix: QueueKey.prefix.description, max: .max))
+    func all(under prefix: Key = QueueKey.prefix, max: Int = .max) async throws(ClientError) -> [Found] {
+        try Self.decode(await client.scanAll(prefix: prefix.description, max: max))
     }
 
     private func registers(keysOnly: Bool) -> NamedRegisters {
