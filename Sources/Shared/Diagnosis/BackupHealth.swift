@@ -10,6 +10,10 @@ package struct BackupHealth {
     /// Finds nothing if the status is unknown.
     package init(_ status: BackupStatus?) {
         guard let status else { return }
+        if let damage = status.damage {
+            notes.append(
+                "a backup found damage in earlier ones \(Text.duration(ms: damage.ageMs)) ago (\(damage.text))")
+        }
         guard let intervalMs = status.intervalMs else {
             if status.scheduleAgeMs != nil, status.ageMs ?? .max > BackupStatus.intervalKeptMs {
                 notes.append("no backup was saved for over a week, and 'stormo backup run' no longer runs")

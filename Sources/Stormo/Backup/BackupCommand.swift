@@ -28,12 +28,12 @@ package struct BackupCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "save", abstract: "Save the cluster into a new folder of a directory.",
             discussion: """
-                Files that are the same as in the backup before are stored once, under both names: each folder is whole by itself \
-                and can be deleted at any time.
+                Only the changes since the previous backup are written. The other files are hard links, so each folder is whole \
+                by itself and can be deleted at any time.
                 """)
 
         @Argument(help: "Directory of the backups.") var directory: String
-        @Flag(help: "Read everything again instead of taking over the logs of the backup before.") var full = false
+        @Flag(help: "Write everything again, and share no file with the previous backup.") var full = false
         @OptionGroup var flags: ClientFlags
         @OptionGroup var format: OutputOptions
 
@@ -173,7 +173,7 @@ struct SavedBackup: Encodable, Sendable {
     let elapsedMs: UInt64?
     /// Of a salvage only: the directories that were read.
     var nodes: [SalvageReport.Node]?
-    /// The data that a salvage may lack, or why a saved backup is not of one moment.
+    /// The data that a salvage may lack, why a saved backup is not of one moment, or the damage in earlier ones.
     var warnings: [String]?
 
     init(_ entry: BackupFolder.Entry, written: UInt64? = nil, elapsedMs: UInt64? = nil) {
@@ -182,9 +182,9 @@ struct SavedBackup: Encodable, Sendable {
         cluster = manifest.cluster
         clusterId = manifest.clusterId
         version = manifest.version
-        keys = manifest.keys.reduce(0) { $0 + $1.items }
+        keys = manifest.livingKeys ?? manifest.keys.reduce(0) { $0 + $1.items }
         topics = manifest.topics.count
-        records = manifest.parts.reduce(0) { $0 + $1.items } - keys
+        records = manifest.partitions.reduce(0) { $0 + $1.recordCount }
         bytes = manifest.parts.reduce(0) { $0 + UInt64($1.bytes) }
         writtenBytes = written
         self.elapsedMs = elapsedMs

@@ -36,6 +36,10 @@ struct BackupFolder: Sendable {
     /// - Parameter ofOneCluster: whether to throw rather than choose among the backups of several clusters.
     func entry(named name: String?, ofOneCluster: Bool = false) throws -> Entry {
         let names = try names()
+        // A shell completes a folder's name with a slash.
+        if names.isEmpty, path.count > 1, path.last == "/" {
+            return try BackupFolder(path: String(path.dropLast())).entry(named: name)
+        }
         // The folder of one backup was given instead of that of all.
         if names.isEmpty, name == nil, Files.exists("\(path)/\(Self.manifestFile)"), path.last != "/", path != "." {
             guard let slash = path.lastIndex(of: "/") else { return try BackupFolder(path: ".").entry(path) }
@@ -65,6 +69,17 @@ struct BackupFolder: Sendable {
             if newest?.isOlder(than: found) ?? true { newest = found }
         }
         return newest
+    }
+
+    /// Returns a warning for each damaged manifest under a later name than `name`.
+    func damagedManifests(after name: String) -> [String] {
+        ((try? names()) ?? []).filter { $0 > name }.compactMap { later in
+            guard case .failure(BackupError.damaged(let file, let found)) = Result(catching: { try entry(later) })
+            else {
+                return nil
+            }
+            return "\(file) is damaged (\(found)), which spoils \(later)"
+        }
     }
 
     private func entry(_ name: String) throws -> Entry {
@@ -133,19 +148,7 @@ struct BackupFolder: Sendable {
 extension BackupFolder.Entry {
     /// Reads a file of the backup; throws ``BackupError`` when it is not as it was written.
     func read(_ part: BackupManifest.Part) throws(BackupError) -> [UInt8] {
-        let file = "\(path)/\(part.file)"
-        let bytes: [UInt8]
-        do throws(FileError) { bytes = try Files.read(file, bytesMax: part.bytes) } catch {
-            throw .damaged(file: file, found: error.reason)
-        }
-        guard bytes.count == part.bytes else {
-            throw .damaged(file: file, found: "it has \(bytes.count) bytes of \(part.bytes)")
-        }
-        let checksum = Hex.fixed(XXH64.hash(bytes))
-        guard checksum == part.checksum else {
-            throw .damaged(file: file, found: "its checksum is \(checksum), and was \(part.checksum)")
-        }
-        return bytes
+        try part.read(in: path)
     }
 
     /// Throws for the backup of a later release, whose registers this one could restore only in part.
@@ -167,25 +170,6 @@ extension BackupFolder.Entry {
         }
     }
 
-    /// Reads a file of keys.
-    func keys(_ part: BackupManifest.Part) throws(BackupError) -> [KeyPart.Item] {
-        let bytes = try read(part)
-        do throws(WireError) { return try KeyPart.items(bytes) } catch {
-            throw .damaged(file: part.file, found: "\(error)")
-        }
-    }
-
     /// Reads a file of a log.
-    func batches(_ part: BackupManifest.Part) throws(BackupError) -> [RecordBatch] {
-        let bytes = try read(part)
-        let result: Result<[RecordBatch], WireError> = bytes.withUnsafeBytes { bytes in
-            do throws(WireError) {
-                var reader = ByteReader(bytes)
-                var batches: [RecordBatch] = []
-                while reader.remaining > 0 { batches.append(try RecordBatch(from: &reader)) }
-                return .success(batches)
-            } catch { return .failure(error) }
-        }
-        do { return try result.get() } catch { throw .damaged(file: part.file, found: "\(error)") }
-    }
+    func batches(_ part: BackupManifest.Part) throws(BackupError) -> [RecordBatch] { try part.batches(in: path) }
 }

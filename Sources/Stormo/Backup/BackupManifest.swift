@@ -69,8 +69,8 @@ struct BackupManifest: Codable, Sendable, Hashable {
         var dayMs: UInt64
     }
 
-    /// Number of this format; a higher one is refused.
-    static let format = 1
+    /// The highest format that is read. Format 2 adds layers, and logs that begin after the start of their first file.
+    static let format = 2
     private static let title = "stormo-backup"
     /// Largest manifest that is read, in bytes: a million parts.
     static let bytesMax = 256 << 20
@@ -86,7 +86,12 @@ struct BackupManifest: Codable, Sendable, Hashable {
     /// When it was begun and finished, in milliseconds since 1970.
     var startedMs: UInt64
     var finishedMs: UInt64
+    /// The base: all keys as this backup or an earlier one has found them.
     var keys: [Part]
+    /// The changes since the base, oldest first; nil for none.
+    var layers: [[Part]]?
+    /// Nil if the keys may not be in `KeyOrder`: in a salvaged backup, and before 0.6.0.
+    var livingKeys: UInt64?
     var topics: [Topic]
     var positions: [Position]
     /// Nil if the cluster's time was always the time of day, or an earlier release has saved it.
@@ -105,7 +110,9 @@ struct BackupManifest: Codable, Sendable, Hashable {
     }
 
     /// Every file of it.
-    var parts: [Part] { keys + topics.flatMap { $0.partitions.flatMap { $0.parts.map(\.part) } } }
+    var parts: [Part] { keys + (layers ?? []).flatMap(\.self) + partitions.flatMap { $0.parts.map(\.part) } }
+
+    var partitions: [Partition] { topics.flatMap(\.partitions) }
 
     /// Whether the first two numbers of `version` exceed those of this program. A patch release adds no format.
     var isOfLaterRelease: Bool {
@@ -116,7 +123,8 @@ struct BackupManifest: Codable, Sendable, Hashable {
     /// The bytes of the file.
     var encoded: [UInt8] {
         let content = JSONText.bytes(self)
-        return Array("\(Self.title) \(Self.format) \(Hex.fixed(XXH64.hash(content)))\n".utf8) + content
+        let format = layers == nil && partitions.allSatisfy { $0.skippedCount == 0 } ? 1 : 2
+        return Array("\(Self.title) \(format) \(Hex.fixed(XXH64.hash(content)))\n".utf8) + content
     }
 
     /// Reads a file; throws ``BackupError`` for one of a newer version, or a damaged one.
@@ -173,6 +181,11 @@ extension BackupManifest.Topic {
 extension BackupManifest.Partition {
     /// The offsets that the backup has.
     var offsets: Range<Offset> { firstOffset..<max(firstOffset, highWatermark) }
+
+    var recordCount: UInt64 { parts.reduce(0) { $0 + $1.part.items } - skippedCount }
+
+    /// The records in the first file that the log no longer had.
+    fileprivate var skippedCount: UInt64 { firstOffset - min(firstOffset, parts.first?.from ?? .max) }
 }
 
 /// Why a backup cannot be made or used.

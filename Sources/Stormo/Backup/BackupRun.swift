@@ -17,7 +17,6 @@ struct BackupRun: Sendable {
 
     let source: any BackupSource
     let writer: PartWriter
-    let previous: BackupManifest?
     let progress: BackupProgress
 
     /// Writes all parts; what is returned says what they are.
@@ -27,7 +26,7 @@ struct BackupRun: Sendable {
         if let unfinished { throw BackupError.unfinished(String(decoding: unfinished.value, as: UTF8.self)) }
         var manifest = BackupManifest(cluster: cluster, version: ProgramVersion.text, startedMs: SystemClock.wallMs)
         let positions = try await positions()
-        manifest.keys = try await keys()
+        try await saveKeys(in: &manifest)
         let topics = try await source.topics()
         for topic in topics { manifest.topics.append(try await read(topic)) }
         let ids = Dictionary(topics.map { ($0.register.id, $0.register.name) }) { first, _ in first }
@@ -54,8 +53,8 @@ struct BackupRun: Sendable {
         return found
     }
 
-    private func keys() async throws -> [BackupManifest.Part] {
-        var parts = KeyParts(writer: writer, progress: progress)
+    private func saveKeys(in manifest: inout BackupManifest) async throws {
+        var parts = try KeyLayers(writer: writer, progress: progress)
         // Of the system's own keys only users, revoked certificates, outcomes of transactions, timers and queues: the others belong to this cluster alone.
         if let accounts = try await source.value(of: Accounts.key) { try parts.add(Accounts.key, accounts) }
         let revokedKey = CertificateList.revokedKey
@@ -64,7 +63,7 @@ struct BackupRun: Sendable {
         for prefix in KeyParts.systemPrefixes + [[]] {
             try await source.forEachValue(prefix: prefix) { try parts.add($0, $1) }
         }
-        return try parts.finish()
+        try parts.finish(in: &manifest)
     }
 
     // MARK: Topics
@@ -74,7 +73,7 @@ struct BackupRun: Sendable {
         let id = "\(topic.id)"
         let isCompacted = topic.configuration.cleanup == .compact
         // What compaction has taken away since is only known from the whole log.
-        let before = isCompacted ? nil : previous?.topics.first { $0.name == topic.name && $0.id == id }
+        let before = isCompacted ? nil : writer.previous?.entry.manifest.topics.first { $0.id == id && !$0.isCompacted }
         let partitions = try await withThrowingTaskGroup(of: (Int, BackupManifest.Partition).self) { group in
             var found: [Int: BackupManifest.Partition] = [:]
             for index in 0..<Int(topic.configuration.partitions) {
@@ -108,9 +107,8 @@ struct BackupRun: Sendable {
         _ stored: SourceLog, of topic: TopicRegister, _ index: UInt32, _ known: BackupManifest.Partition?
     ) async throws -> BackupManifest.Partition {
         let planned = source.plans.batches(for: PartitionID(topic: topic.id, index: index))
-        let kept = try await keep(known?.parts.filter { $0.end <= planned.searchStart } ?? [], of: stored)
-        var log = LogParts(
-            firstOffset: stored.offsets.lowerBound, kept: kept, planned: planned, writer: writer, progress: progress)
+        var log = LogParts(firstOffset: stored.offsets.lowerBound, planned: planned, writer: writer, progress: progress)
+        try log.link(try await validParts(known?.parts.filter { $0.end <= planned.searchStart } ?? [], of: stored))
         while log.end < stored.offsets.upperBound {
             let batches = try await stored.batches(log.end)
             for batch in batches where batch.baseOffset >= log.end && batch.baseOffset < stored.offsets.upperBound {
@@ -125,22 +123,19 @@ struct BackupRun: Sendable {
         return try log.finish()
     }
 
-    /// The parts of the backup before that still hold: whole files, when the log is the same where the last of them ends.
-    private func keep(_ known: [BackupManifest.LogPart], of stored: SourceLog) async throws -> [BackupManifest.LogPart]
+    /// The previous backup's files up to the last one at whose end the log is still the same.
+    private func validParts(_ known: [BackupManifest.LogPart], of stored: SourceLog) async throws -> [BackupManifest
+        .LogPart]
     {
-        let whole = known.filter { $0.part.bytes >= LogParts.partBytes && $0.end > stored.offsets.lowerBound }
-        guard let last = whole.last, last.end <= stored.offsets.upperBound else { return [] }
-        let batches = try await stored.batches(last.end - 1)
-        guard let batch = batches.first, batch.endOffset == last.end, UInt64(batch.epoch) == last.lastEpoch,
-            batch.checksum == last.lastChecksum
-        else { return [] }
-        var kept: [BackupManifest.LogPart] = []
-        for old in whole {
-            guard let part = writer.keep(old.part, kind: "log") else { return [] }
-            var new = old
-            new.part = part
-            kept.append(new)
+        var parts = known.filter { stored.offsets.contains($0.end - 1) }
+        while let last = parts.last {
+            if let batch = try await stored.batches(last.end - 1).first, batch.endOffset == last.end,
+                UInt64(batch.epoch) == last.lastEpoch, batch.checksum == last.lastChecksum
+            {
+                break
+            }
+            parts.removeLast()
         }
-        return kept
+        return parts
     }
 }

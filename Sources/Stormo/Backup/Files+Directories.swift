@@ -33,6 +33,13 @@ extension Files {
         guard renameat(AT_FDCWD, path, AT_FDCWD, other) == 0 else { throw .system(other) }
     }
 
+    /// Whether both paths name one file.
+    static func areLinked(_ path: String, _ other: String) -> Bool {
+        var (first, second) = (stat(), stat())
+        return stat(path, &first) == 0 && stat(other, &second) == 0
+            && (first.st_dev, first.st_ino) == (second.st_dev, second.st_ino)
+    }
+
     /// Whether `path`, which need not exist, is `directory` or lies below it once symbolic links are resolved.
     static func isInside(_ path: String, directory: String) -> Bool {
         var existing = absolute(path)

@@ -4,9 +4,8 @@ import Wire
 
 /// Writes the files of a backup, and takes those that are in the one before instead where they are the same.
 final class PartWriter: Sendable {
-    private let path: String
-    /// Files of the backup before, by what is in them.
-    private let previous: [String: String]
+    let path: String
+    let previous: PreviousBackup?
     private let lastNumber = Atomic(0)
     /// The bytes written for each file; 0 for a link.
     private let newBytes = Mutex<[String: UInt64]>([:])
@@ -14,14 +13,10 @@ final class PartWriter: Sendable {
     /// Bytes that were not in the backup before.
     var written: UInt64 { newBytes.withLock { $0.values.reduce(0, +) } }
 
-    init(path: String, previous: BackupFolder.Entry?) {
+    init(path: String, previous: PreviousBackup?) {
         self.path = path
-        self.previous = Dictionary(
-            (previous?.manifest.parts ?? []).map { (Self.identity($0), "\(previous?.path ?? "")/\($0.file)") }
-        ) { first, _ in first }
+        self.previous = previous
     }
-
-    private static func identity(_ part: BackupManifest.Part) -> String { "\(part.bytes) \(part.checksum)" }
 
     /// Writes a file, whose name begins with `kind`.
     func write(_ content: [UInt8], kind: String, items: UInt64) throws(FileError) -> BackupManifest.Part {
@@ -41,7 +36,7 @@ final class PartWriter: Sendable {
         return link(kept) ? kept : nil
     }
 
-    /// Removes the files of reads that were given up.
+    /// Removes the files of reads that were given up, and the links to files that were joined or trimmed.
     func removeFiles(except parts: [BackupManifest.Part]) {
         newBytes.withLock { files in
             for file in Set(files.keys).subtracting(parts.map(\.file)) {
@@ -57,10 +52,7 @@ final class PartWriter: Sendable {
     }
 
     private func link(_ part: BackupManifest.Part) -> Bool {
-        guard let old = previous[Self.identity(part)] else { return false }
-        guard let content = try? Files.read(old, bytesMax: part.bytes), content.count == part.bytes,
-            Hex.fixed(XXH64.hash(content)) == part.checksum
-        else { return false }
+        guard let old = previous?.path(ofIntact: part) else { return false }
         newBytes.withLock { $0[part.file] = 0 }
         return Files.link(old, to: "\(path)/\(part.file)")
     }

@@ -40,8 +40,9 @@ struct RestoreRun: Sendable {
         }
         let delays = try SavedDelays(in: entry, for: client)
         let times = SavedTimes(in: entry.manifest, for: client)
-        for part in entry.manifest.keys {
-            try await restore(try entry.keys(part).map(times.withQueueTimes).flatMap(delays.restored))
+        let keys = try SavedKeys(in: entry)
+        while let page = try keys.nextPage() {
+            try await restore(try page.map(times.withQueueTimes).flatMap(delays.restored))
         }
         let firstOffsets = entry.manifest.topics.map { ($0.name, $0.partitions.map(\.firstOffset)) }
         try await QueueBackup.attachRestoredQueues(in: client, firstOffsets: Dictionary(firstOffsets) { $1 })

@@ -17,10 +17,9 @@ struct SavedDelays: Sendable {
         leadMs = times.delayLeadMs
         shiftMs = times.shiftMs
         guard savedLeadMs != 0 || presentLeadMs != 0 else { return }
-        for part in entry.manifest.keys {
-            for item in try entry.keys(part) where item.key.starts(with: TimerKey.recordPrefix) {
-                if try WaitingRecord(item.value).isDelay(underLeadMs: savedLeadMs) { keys.insert(Key(item.key)) }
-            }
+        let records = try SavedKeys(in: entry, under: [TimerKey.recordPrefix])
+        while let item = try records.next() {
+            if try WaitingRecord(item.value).isDelay(underLeadMs: savedLeadMs) { keys.insert(Key(item.key)) }
         }
     }
 

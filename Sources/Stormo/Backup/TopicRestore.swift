@@ -50,7 +50,9 @@ struct TopicRestore: Sendable {
         writer.keepsTimes = keepsTimes
         let times = SavedTimes(in: entry.manifest, for: client)
         if end < partition.firstOffset {
-            let first = try partition.parts.first.flatMap { try entry.batches($0.part).first }
+            let first = try partition.parts.first.flatMap {
+                try entry.batches($0.part).first { $0.endOffset > partition.firstOffset }
+            }
             let gapMs =
                 first.map { times.rebased($0.appendedMs) }
                 ?? times.present.clusterMs(ofTimeOfDayMs: entry.manifest.startedMs)

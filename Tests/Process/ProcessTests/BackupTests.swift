@@ -57,6 +57,27 @@ extension ProcessTests {
             }
         }
 
+        /// Its base has the keys k/0 to k/49, and two layers change them. Retention has taken two of its file's ten records.
+        @Test func `a stored backup of format 2 restores wholly and in part`() async throws {
+            let backup = "\(InstalledHosts.sources)/Tests/Process/Released/backup-2"
+            try await TestCluster.with(nodes: 1) { cluster, client in
+                try await cluster.waitUntilReady(client)
+                for selection in [
+                    "", " --prefix k/ --as copy/", " --topic events --as copy", " --topic events --as copy",
+                ] {
+                    try await cluster.expect("backup restore \(backup)\(selection)")
+                }
+                for (prefix, topic) in [("k/", "events"), ("copy/", "copy")] {
+                    #expect(try await client.scanAll(prefix: prefix).count == 49)
+                    for (number, text) in ["first", "changed", "back", nil].enumerated() {
+                        #expect(try await client.get(Key("\(prefix)\(number)"))?.value == text.map { Array($0.utf8) })
+                    }
+                    let records = try await client.fetch(topic, partition: 0, offset: 0).records
+                    #expect(records.map(\.position.offset) == Array(2..<10))
+                }
+            }
+        }
+
         private func read(_ client: StormoClient, _ partition: UInt32, to end: Offset) async throws
             -> [PositionedRecord]
         {

@@ -56,7 +56,7 @@ import Wire
         // All at the same time: names have seconds, and each backup gets one of its own.
         let atMs: UInt64 = 1_000_000
         let (name, path) = try folder.begin(atMs: atMs)
-        let writer = PartWriter(path: path, previous: previous)
+        let writer = PartWriter(path: path, previous: previous.map(PreviousBackup.init))
         var manifest = BackupManifest(cluster: "c", version: "0.1.0", startedMs: atMs)
         manifest.keys = [try writer.write(content, kind: "keys", items: 1)]
         #expect(try folder.entries().whole.allSatisfy { $0.name != name })
@@ -127,8 +127,8 @@ import Wire
     }
 
     @Test func aNewerFormatIsNamed() throws {
-        let text = Array("stormo-backup 2 0000000000000000\n{}".utf8)
-        #expect(throws: BackupError.newer(file: "m", format: 2)) { _ = try BackupManifest(text, path: "m") }
+        let text = Array("stormo-backup 3 0000000000000000\n{}".utf8)
+        #expect(throws: BackupError.newer(file: "m", format: 3)) { _ = try BackupManifest(text, path: "m") }
         #expect(throws: BackupError.none(path: "/nonexistent")) {
             _ = try BackupFolder(path: "/nonexistent").entry(named: nil)
         }

@@ -61,7 +61,7 @@ import Wire
         let previous = try? folder.entry(named: nil)
         let (name, path) = try folder.begin(atMs: 0)
         let manifest = try await BackupRun(
-            source: source, writer: PartWriter(path: path, previous: previous), previous: previous?.manifest,
+            source: source, writer: PartWriter(path: path, previous: previous.map(PreviousBackup.init)),
             progress: BackupProgress()
         ).run(cluster: "test")
         #expect(try Files.names(in: path).sorted() == manifest.parts.map(\.file))

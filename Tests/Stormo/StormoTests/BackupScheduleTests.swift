@@ -25,6 +25,15 @@ import Wire
         #expect(try keptHours("3h,3d", backups, verified: backups[100]) == [71, 95, 98, 99, 100])
     }
 
+    @Test func `minutes are periods too`() throws {
+        let backups = (0..<300).map { minute in
+            var manifest = backup(atHour: 0).manifest
+            manifest.startedMs = UInt64(minute) * 60_000
+            return BackupFolder.Entry(name: "\(minute)", path: "", manifest: manifest)
+        }
+        #expect(try keptHours("3m,2h", backups, verified: backups[299]) == [3, 4, 4, 4])
+    }
+
     @Test func `neither a long outage nor a wrong date deletes more, and the verified backup stays`() throws {
         let backups = [1, 2, 3, 90_000].map { backup(atHour: $0) }
         #expect(try keptHours("3h", backups, verified: backups[3]) == [2, 3, 90_000])
@@ -36,7 +45,7 @@ import Wire
         #expect(try keptHours("1h", backups, verified: backups[2]) == [1, 2, 3])
     }
 
-    @Test(arguments: ["", "h", "0d", "-1d", "3", "3m", "1h,", "1h,2h"])
+    @Test(arguments: ["", "h", "0d", "-1d", "3", "3s", "1h,", "1h,2h"])
     func `a malformed rule is refused`(rule: String) { #expect(BackupRetention(argument: rule) == nil) }
 
     @Test func `only the backup of a later release is refused`() throws {

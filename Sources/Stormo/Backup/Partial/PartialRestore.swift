@@ -15,7 +15,7 @@ struct PartialRestore: Sendable {
         let unfinished = try await BackupRetry.run { try await UnfinishedRestore.backup(in: client) }
         if let unfinished { throw BackupError.unfinished(unfinished) }
         let keys = PrefixRestore(client: client, entry: entry, selection: selection, progress: progress)
-        let keyParts = try keys.selectedParts()
+        try keys.validateSelection()
         let plan = try await PartialRestorePlan(client: client, entry: entry, selection: selection, progress: progress)
         // A damaged file must be found before a topic is deleted for it.
         for topic in plan.topics where topic.action != .unchanged {
@@ -32,7 +32,7 @@ struct PartialRestore: Sendable {
         var report = PartialRestoreReport(name: entry.name, dryRun: selection.dryRun, warnings: plan.warnings)
         for topic in plan.topics {
             let saved = topic.restore.saved
-            let records = saved.partitions.flatMap(\.parts).reduce(0) { $0 + $1.part.items }
+            let records = saved.partitions.reduce(0) { $0 + $1.recordCount }
             let waiting = timers[topic.restore.name]
             report.topics.append(
                 .init(
@@ -48,7 +48,7 @@ struct PartialRestore: Sendable {
             if !topic.isInUse { report.warnings += try await restorePositions(topic, id) }
             ids.append(id)
         }
-        if !keyParts.isEmpty { report.keys = try await keys.run(keyParts) }
+        if !selection.prefixes.isEmpty { report.keys = try await keys.run() }
         // Queues and timers come last. Both append to topics, which a repeated restore would then refuse as changed.
         for (topic, id) in zip(written, ids) {
             for queue in plan.queues where queue.saved.topic == topic.restore.name && queue.action != .unchanged {

@@ -87,11 +87,10 @@ struct PartialRestorePlan: Sendable {
         var registers: [Key: [UInt8]] = [:]
         // A backup without a cluster's id is most likely this cluster's own, whose times still hold.
         let times = entry.manifest.clusterId == nil ? nil : SavedTimes(in: entry.manifest, for: client)
-        for part in entry.manifest.keys {
-            for item in try entry.keys(part).map({ times?.withQueueTimes($0) ?? $0 }) {
-                let key = Key(item.key)
-                if let name = SavedQueue.name(of: key), selection.queues.contains(name) { registers[key] = item.value }
-            }
+        let keys = try entry.systemKeys()
+        while let item = try keys.next().map({ times?.withQueueTimes($0) ?? $0 }) {
+            let key = Key(item.key)
+            if let name = SavedQueue.name(of: key), selection.queues.contains(name) { registers[key] = item.value }
         }
         return registers
     }

@@ -15,12 +15,12 @@ struct PrefixRestore: Sendable {
     let selection: RestoreSelection
     let progress: BackupProgress
 
-    /// Reads all saved keys and returns the files that hold selected ones. Throws for a prefix without keys and for an invalid new name.
-    func selectedParts() throws -> [BackupManifest.Part] {
-        guard !selection.prefixes.isEmpty else { return [] }
+    /// Reads all saved keys. Throws for a prefix without keys and for an invalid new name.
+    func validateSelection() throws {
+        guard !selection.prefixes.isEmpty else { return }
         var unmatched = selection.prefixes
-        let parts = try entry.manifest.keys.filter { part in
-            let items = try selectedItems(in: part)
+        let saved = try selectedKeys()
+        while let items = try nextPage(of: saved) {
             unmatched.removeAll { prefix in items.contains { $0.key.starts(with: prefix.utf8) } }
             for item in items {
                 let key = target(of: item)
@@ -29,19 +29,17 @@ struct PrefixRestore: Sendable {
                     "--as turns '\(PrintedBytes.line(item.key))' into an invalid key of \(key.bytes.count) bytes: "
                         + "a key has 1 to \(WireLimits.keyBytesMax) bytes, and the first is not 0")
             }
-            return !items.isEmpty
         }
         if let prefix = unmatched.first {
             throw BackupError.selection("backup \(entry.name) has no key that begins with '\(prefix)'")
         }
-        return parts
     }
 
-    /// Restores the selected keys of these files, or only compares them in a dry run.
-    func run(_ parts: [BackupManifest.Part]) async throws -> PartialRestoreReport.Keys {
+    /// Restores the selected keys, or only compares them in a dry run.
+    func run() async throws -> PartialRestoreReport.Keys {
         var counts = PartialRestoreReport.Keys()
-        for part in parts {
-            let items = try selectedItems(in: part)
+        let saved = try selectedKeys()
+        while let items = try nextPage(of: saved) {
             let outcomes = try await pipelined(items, inFlightMax: Self.keysMax) { item in
                 let outcome = try await BackupRetry.run { try await restore(item) }
                 progress.add(keys: 1, bytes: item.key.count + item.value.count)
@@ -52,10 +50,13 @@ struct PrefixRestore: Sendable {
         return counts
     }
 
-    private func selectedItems(in part: BackupManifest.Part) throws(BackupError) -> [KeyPart.Item] {
-        try entry.keys(part).filter { item in
-            !Key(item.key).isSystem && selection.prefixes.contains { item.key.starts(with: $0.utf8) }
-        }
+    private func selectedKeys() throws(BackupError) -> SavedKeys {
+        try SavedKeys(in: entry, under: selection.prefixes.map { Array($0.utf8) })
+    }
+
+    /// An empty prefix also covers the system's keys, which are left out.
+    private func nextPage(of saved: SavedKeys) throws(BackupError) -> [KeyPart.Item]? {
+        try saved.nextPage()?.filter { !Key($0.key).isSystem }
     }
 
     private func target(of item: KeyPart.Item) -> Key {

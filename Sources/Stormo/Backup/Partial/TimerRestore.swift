@@ -18,7 +18,7 @@ struct TimerRestore: Sendable {
     private static let marginMs: UInt64 = 10_000
 
     private let topic: TopicRestore
-    private var parts: [BackupManifest.Part] = []
+    private var hasTimers = false
     private(set) var recordCount = 0
     /// The saved schedules that publish to the topic. A copy under another name gets none, because their names are taken.
     private(set) var schedules: [String] = []
@@ -26,14 +26,14 @@ struct TimerRestore: Sendable {
     /// Reads all saved keys, and changes nothing.
     init(_ topic: TopicRestore) async throws {
         self.topic = topic
-        for part in topic.entry.manifest.keys {
-            let items = try items(in: part)
-            if !items.isEmpty { parts.append(part) }
+        let keys = try topic.entry.systemKeys()
+        while let items = try nextPage(of: keys) {
+            if !items.isEmpty { hasTimers = true }
             for key in items.compactMap({ TimerKey(Key($0.key)) }) {
                 if case .schedule(let name) = key { schedules.append(name) } else { recordCount += 1 }
             }
         }
-        if !parts.isEmpty { try await topic.client.require(.timers) }
+        if hasTimers { try await topic.client.require(.timers) }
     }
 
     /// Creates the topic, runs `restoreLog`, and stores the timers. They stay paused until `StormoClient.endRestore`.
@@ -43,17 +43,19 @@ struct TimerRestore: Sendable {
         let (client, pause) = (topic.client, TimerKey.pause(of: topic.name))
         let earlier = try await BackupRetry.run { try await client.get(pause) }
         let isLive = kept != nil && earlier.map { TimerPause($0.value).applies(to: kept?.id) } != true
-        if let kept, isLive, parts.isEmpty { return kept.id }
+        if let kept, isLive, !hasTimers { return kept.id }
         // Waiting timers would fire into a new topic before its id is known here.
         if kept == nil { try await BackupRetry.run { try await client.put(pause, TimerPause(topic: nil).encoded) } }
         let target = try await topic.create()
         try await BackupRetry.run { try await client.put(pause, TimerPause(topic: target.id).encoded) }
         let fromMs = isLive ? client.timeOfDayMs + Self.marginMs : 0
         if kept == nil { try await restoreLog(target) }
+        guard hasTimers else { return target.id }
         let saved = try SavedDelays(in: topic.entry, for: client)
         let delays = isLive ? saved.unshifted : saved
-        for part in parts {
-            let waiting = try items(in: part).filter {
+        let keys = try topic.entry.systemKeys()
+        while let items = try nextPage(of: keys) {
+            let waiting = try items.filter {
                 try SavedDelays.record(namedBy: $0).map(delays.dueMs) ?? .max >= fromMs
             }
             _ = try await pipelined(try waiting.flatMap(delays.restored), inFlightMax: Self.keysMax) {
@@ -67,9 +69,9 @@ struct TimerRestore: Sendable {
         return target.id
     }
 
-    /// The topic's keys in a file.
-    private func items(in part: BackupManifest.Part) throws -> [KeyPart.Item] {
-        try topic.entry.keys(part).filter { item in
+    /// The topic's keys in the next page.
+    private func nextPage(of keys: SavedKeys) throws -> [KeyPart.Item]? {
+        try keys.nextPage()?.filter { item in
             switch TimerKey(Key(item.key)) {
             case .record(let name, _, _)?: name == topic.saved.name
             case .schedule?: try topic.name == topic.saved.name && StoredSchedule(item.value).topic == topic.name

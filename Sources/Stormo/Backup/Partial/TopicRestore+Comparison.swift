@@ -40,7 +40,9 @@ extension TopicRestore {
         }
         guard let found = batches.first else { return false }
         let part = saved.partitions[index].parts.first { $0.from <= offset && offset < $0.end }
-        guard let part, let batch = try entry.batches(part.part).first(where: { $0.endOffset > offset }) else {
+        guard offset >= saved.partitions[index].firstOffset, let part,
+            let batch = try entry.batches(part.part).first(where: { $0.endOffset > offset })
+        else {
             // A restore fills the offsets before the first saved record with empty batches.
             return found.rawCount == 0
         }

@@ -18,11 +18,10 @@ extension TopicRestore {
         let names = Set(queues.filter { $0.configuration.deadLetterTopic == name }.map(\.name))
         guard !names.isEmpty else { return }
         var savedLetters: [String: [UInt8]] = [:]
-        for part in entry.manifest.keys {
-            for item in try entry.keys(part) {
-                if case .letters(let queue, _) = QueueKey(Key(item.key)), names.contains(queue) {
-                    savedLetters[queue] = item.value
-                }
+        let keys = try entry.systemKeys()
+        while let item = try keys.next() {
+            if case .letters(let queue, _) = QueueKey(Key(item.key)), names.contains(queue) {
+                savedLetters[queue] = item.value
             }
         }
         for queue in names.sorted() {

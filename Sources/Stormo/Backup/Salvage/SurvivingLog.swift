@@ -51,7 +51,7 @@ struct SurvivingLog {
     ///
     /// A batch that no replica can read is replaced by an empty one, so that later records keep their offsets. Returns the number
     /// of offsets lost in this way and the first of them, or nil if there are none.
-    func write(to parts: inout LogParts, onProgress: () -> Void) throws(FileError) -> (count: UInt64, first: Offset)? {
+    func write(to parts: inout LogParts, onProgress: () -> Void) throws -> (count: UInt64, first: Offset)? {
         var lost: (count: UInt64, first: Offset)?
         while parts.end < best.log.end {
             var batches = readBatches(at: parts.end, isFirst: parts.isEmpty)

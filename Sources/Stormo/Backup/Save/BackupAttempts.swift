@@ -17,7 +17,6 @@ struct BackupAttempts: Sendable {
     let client: StormoClient
     let cluster: String
     let writer: PartWriter
-    let previous: BackupManifest?
     let progress: BackupProgress
 
     func run() async throws -> Outcome {
@@ -55,7 +54,7 @@ struct BackupAttempts: Sendable {
     }
 
     private func save(_ source: any BackupSource) async throws -> BackupManifest {
-        try await BackupRun(source: source, writer: writer, previous: previous, progress: progress).run(
+        try await BackupRun(source: source, writer: writer, progress: progress).run(
             cluster: cluster)
     }
 }

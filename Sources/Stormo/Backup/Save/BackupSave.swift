@@ -14,20 +14,22 @@ struct BackupSave: Sendable {
         entry: BackupFolder.Entry, report: SavedBackup
     ) {
         let id = try client.clusterIDText()
-        let previous = isFull ? nil : folder.newest(ofCluster: id)
+        let previous = folder.newest(ofCluster: id).map(PreviousBackup.init)
         let (name, path) = try folder.begin(atMs: SystemClock.wallMs)
-        let (writer, progress) = (PartWriter(path: path, previous: previous), BackupProgress())
+        let (writer, progress) = (PartWriter(path: path, previous: isFull ? nil : previous), BackupProgress())
+        var damage = folder.damagedManifests(after: previous?.entry.name ?? "")
         var outcome: BackupAttempts.Outcome
         do {
             outcome = try await progress.show("saving") {
                 try await BackupAttempts(
-                    client: client, cluster: cluster, writer: writer, previous: previous?.manifest, progress: progress
+                    client: client, cluster: cluster, writer: writer, progress: progress
                 ).run()
             }
             outcome.manifest.leads = client.leads
             outcome.manifest.clusterId = id
             let lineage = try await ClusterLineage.read(from: client)
             outcome.manifest.restoredFrom = lineage.isEmpty ? nil : lineage
+            damage += try await progress.show("verifying") { try previous?.damageReport(in: folder) ?? [] }
             if verifies { try await BackupFolder.Entry(name: name, path: path, manifest: outcome.manifest).verify() }
             try folder.finish(name, outcome.manifest)
         } catch {
@@ -36,7 +38,12 @@ struct BackupSave: Sendable {
         }
         let entry = try folder.entry(named: name)
         var report = SavedBackup(entry, written: writer.written, elapsedMs: progress.elapsedMs)
-        report.warnings = outcome.warning.map { [$0] }
+        let warnings = [outcome.warning].compactMap(\.self) + damage
+        report.warnings = warnings.isEmpty ? nil : warnings
+        for warning in damage { Console.warning(warning) }
+        if let first = damage.first {
+            try? await BackupStatus.record(damage: "\(ClientSession.person): \(first)", in: client)
+        }
         // The backup is whole without it, and the cluster's metric then shows too high an age.
         try? await BackupStatus.record(.saved, of: name, in: client)
         return (entry, report)

@@ -1,15 +1,17 @@
 import ArgumentParser
 
-/// The backups that pruning keeps: the newest of each of the last hours, days and weeks that have one.
+/// The backups that pruning keeps: the newest of each of the last minutes, hours, days and weeks that have one.
 ///
 /// It counts periods and never reads the clock, so neither an outage nor a wrong date makes it delete more.
 struct BackupRetention: Hashable, Sendable, ExpressibleByArgument {
-    private static let periodsMs: [Character: UInt64] = ["h": 3_600_000, "d": 86_400_000, "w": 604_800_000]
+    private static let periodsMs: [Character: UInt64] = [
+        "m": 60_000, "h": 3_600_000, "d": 86_400_000, "w": 604_800_000,
+    ]
 
     /// How many periods of each length, in milliseconds, keep a backup.
     private var counts: [UInt64: Int] = [:]
 
-    /// Reads a list such as `24h,14d,8w`.
+    /// Reads a list such as `60m,24h,14d,8w`.
     init?(argument: String) {
         for item in argument.split(separator: ",", omittingEmptySubsequences: false) {
             guard let periodMs = item.last.flatMap({ Self.periodsMs[$0] }), let count = Int(item.dropLast()), count > 0,

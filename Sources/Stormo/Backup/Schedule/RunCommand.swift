@@ -22,7 +22,7 @@ extension BackupCommand {
         @Option(help: "When to save: the five fields of a crontab line, in UTC.") var cron = "17 * * * *"
         @Option(
             help: ArgumentHelp(
-                "Keep only the newest backup of so many hours, days and weeks, as in 24h,14d,8w. All stay by default.",
+                "Keep only the newest backup of so many minutes, hours, days and weeks, as in 60m,24h,14d,8w. All stay by default.",
                 valueName: "periods"))
         var keep: BackupRetention?
         @Option(

@@ -28,6 +28,7 @@ package struct BackupStatus: Hashable, Sendable {
     private static let intervalKey = SystemKeys.backup.key("interval")
     private static let scheduledKey = SystemKeys.backup.key("scheduled")
     private static let idleKey = SystemKeys.backup.key("idle")
+    private static let damageKey = SystemKeys.backup.key("damage")
     private static let reportBytesMax = 1_024
     /// How long a schedule counts as idle after it has said so, in milliseconds. It says so several times in this period.
     private static let idleMsMax: UInt64 = 60_000
@@ -40,6 +41,8 @@ package struct BackupStatus: Hashable, Sendable {
     package var errors: [Event: Report] = [:]
     /// Why the schedule last had nothing to save.
     package var idle: Report?
+    /// The damage that a backup of the last week has found in its predecessor.
+    package var damage: Report?
     /// Since the schedule began, in milliseconds; nil if there was none, or only one of a release before 0.6.0.
     package var scheduleAgeMs: UInt64?
     /// Since the last backup was copied, or else since copies are expected; nil if they are not.
@@ -77,6 +80,7 @@ package struct BackupStatus: Hashable, Sendable {
             }
         }
         idle = report(Self.idleKey)
+        damage = report(Self.damageKey)
         scheduleAgeMs = report(Self.scheduledKey)?.ageMs
         copyAgeMs = report(Event.copied.key)?.ageMs
         intervalMs = report(Self.intervalKey).flatMap { UInt64($0.text) }
@@ -93,6 +97,11 @@ package struct BackupStatus: Hashable, Sendable {
     {
         let text = error.cut(toBytes: reportBytesMax)
         try await client.put(event.errorKey, Array(text.utf8), ttlMs: ttlMs(forIntervalMs: intervalMs))
+    }
+
+    /// Stores for a week that earlier backups are damaged.
+    package static func record(damage: String, in client: StormoClient) async throws(ClientError) {
+        try await client.put(damageKey, Array(damage.cut(toBytes: reportBytesMax).utf8), ttlMs: intervalKeptMs)
     }
 
     /// Stores why there is nothing to save now, so that no backup counts as missed.

@@ -10,18 +10,22 @@ struct KeyParts {
 
     private let writer: PartWriter
     private let progress: BackupProgress
+    private let kind: String
     private var written: [BackupManifest.Part] = []
     private var current = KeyPart()
 
-    init(writer: PartWriter, progress: BackupProgress) {
+    init(writer: PartWriter, progress: BackupProgress, kind: String = "keys") {
+        self.kind = kind
         self.writer = writer
         self.progress = progress
     }
 
     mutating func add(_ key: Key, _ value: VersionedValue) throws(FileError) {
         progress.add(keys: 1, bytes: key.bytes.count + value.value.count)
-        if current.add(.init(key: key.bytes, value: value.value, expiryMs: value.expiryMs)) { try flush() }
+        try add(KeyPart.Item(key: key.bytes, value: value.value, expiryMs: value.expiryMs))
     }
+
+    mutating func add(_ item: KeyPart.Item) throws(FileError) { if current.add(item) { try flush() } }
 
     /// Writes the last file and returns all of them.
     mutating func finish() throws(FileError) -> [BackupManifest.Part] {
@@ -31,7 +35,7 @@ struct KeyParts {
 
     private mutating func flush() throws(FileError) {
         guard current.count > 0 else { return }
-        written.append(try writer.write(current.encoded, kind: "keys", items: current.count))
+        written.append(try writer.write(current.encoded, kind: kind, items: current.count))
         current = KeyPart()
     }
 }

@@ -10,6 +10,11 @@ struct KeyPart {
         var value: [UInt8]
         /// When it expires, in milliseconds since 1970; nil for never.
         var expiryMs: UInt64?
+
+        /// A layer stores a deletion as a value that expired in 1970.
+        static func deletion(of key: [UInt8]) -> Item { Item(key: key, value: [], expiryMs: 0) }
+
+        var isDeletion: Bool { expiryMs == 0 }
     }
 
     /// A key ends a part with a chance of its size divided by these bytes, so that parts are of similar size whatever the values are…
@@ -43,35 +48,48 @@ struct KeyPart {
 
     /// Reads a file.
     static func items(_ file: [UInt8]) throws(WireError) -> [Item] {
-        let result: Result<[Item], WireError> = file.withUnsafeBytes { bytes in
-            do throws(WireError) {
-                var reader = ByteReader(bytes)
+        var (reader, items) = (try Reader(file), [Item]())
+        while let item = try reader.next() { items.append(item) }
+        return items
+    }
+
+    /// Decodes a file's items one at a time.
+    struct Reader {
+        private let content: [UInt8]
+        private var offset = 0
+
+        init(_ file: [UInt8]) throws(WireError) {
+            content = try Self.read(file[...]) { reader throws(WireError) in
                 let count = Int(try reader.integer("length", as: UInt32.self))
                 guard count <= unpackedMax else { throw .overLimit(field: "length", found: count, max: unpackedMax) }
                 let packed = try reader.view("keys", count: reader.remaining)
-                guard packed.count != count else { return .success(try read(packed)) }
-                let content = try LZ4Block.decompress(packed, rawCount: count)
-                let items: Result<[Item], WireError> = content.withUnsafeBytes { content in
-                    do throws(WireError) { return .success(try read(content)) } catch { return .failure(error) }
-                }
-                return items
-            } catch { return .failure(error) }
-        }
-        return try result.get()
-    }
-
-    private static func read(_ bytes: UnsafeRawBufferPointer) throws(WireError) -> [Item] {
-        var reader = ByteReader(bytes)
-        var items: [Item] = []
-        while reader.remaining > 0 {
-            let length = Int(try reader.integer("key length", as: UInt16.self))
-            let key = try reader.raw("key", count: length)
-            let expiryMs = try reader.optional("expiry") { reader throws(WireError) in
-                try reader.integer("expiry", as: UInt64.self)
+                return packed.count == count ? Array(packed) : try LZ4Block.decompress(packed, rawCount: count)
             }
-            items.append(
-                Item(key: key, value: try reader.blob("value", max: WireLimits.valueBytesMax), expiryMs: expiryMs))
         }
-        return items
+
+        /// Returns the next item, and skips those under none of the `prefixes` without copying them.
+        mutating func next(under prefixes: [[UInt8]]? = nil) throws(WireError) -> Item? {
+            try Self.read(content[offset...]) { reader throws(WireError) in
+                defer { offset += reader.offset }
+                while reader.remaining > 0 {
+                    let key = try reader.view("key", count: Int(try reader.integer("key length", as: UInt16.self)))
+                    let expiryMs = try reader.bool("expiry") ? try reader.integer("expiry", as: UInt64.self) : nil
+                    let value = try reader.view("value", count: Int(try reader.integer("value", as: UInt32.self)))
+                    guard prefixes?.contains(where: { key.starts(with: $0) }) ?? true else { continue }
+                    return Item(key: Array(key), value: Array(value), expiryMs: expiryMs)
+                }
+                return nil
+            }
+        }
+
+        private static func read<Value>(
+            _ bytes: ArraySlice<UInt8>, _ body: (inout ByteReader) throws(WireError) -> Value
+        ) throws(WireError) -> Value {
+            let result: Result<Value, WireError> = bytes.withUnsafeBytes { bytes in
+                var reader = ByteReader(bytes)
+                do throws(WireError) { return .success(try body(&reader)) } catch { return .failure(error) }
+            }
+            return try result.get()
+        }
     }
 }
