@@ -16,6 +16,7 @@ package final class GatewayContext: Sendable {
     let watchers: ClientSlots
     let memory: GatewayMemory
     let attendance: AttendanceDesk
+    let keyWaits: KeyWaits
     /// Set when the gateway shuts down and takes no new work.
     let draining = StreamEnd()
 
@@ -32,6 +33,7 @@ package final class GatewayContext: Sendable {
         watchers = ClientSlots("watches", capacity: limits.watchersMax, clientPercent: limits.clientSharePercent) {
             [metrics] in metrics.count(.watchersRefused)
         }
+        keyWaits = KeyWaits(clientPercent: limits.clientSharePercent)
         memory = GatewayMemory(limits) { [metrics] in metrics.count(.memoryRefusals) }
         waits = ClientSlots(
             "waiting requests", capacity: limits.requestsInFlightMax, clientPercent: limits.clientSharePercent

@@ -12,6 +12,11 @@ package struct ManagedTopicLimits: Sendable, Hashable {
     /// How long a request waits for the account's lock, in milliseconds. A proxy must not give up first.
     static let lockWaitMs: UInt64 = 8_000
 
+    /// Describes ``isBrief(_:)``.
+    static let briefTopic = "a topic with at most 8 partitions and an hour of retention"
+
+    static func isBrief(_ topic: TopicConfiguration) -> Bool { topic.partitions <= 8 && keptMs(topic) <= 3_600_000 }
+
     /// Throws 403 for a setting that grows beyond its bound. A value that an administrator has set higher may stay or fall.
     func check(
         _ wanted: TopicConfiguration, replacing present: TopicConfiguration?, replicasMax: UInt16
@@ -28,4 +33,9 @@ package struct ManagedTopicLimits: Sendable, Hashable {
     private static func keptMs(_ topic: TopicConfiguration) -> UInt64 {
         topic.cleanup == .delete && topic.retentionMs > 0 ? topic.retentionMs : .max
     }
+}
+
+extension Identity {
+    /// These grants can create a queue that owns the topic, which may then hold more than a brief one.
+    func mayCreateBriefTopic(_ name: String) -> Bool { may(.write, .topic, name) && may(.manage, .queue, name) }
 }

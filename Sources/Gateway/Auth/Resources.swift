@@ -17,6 +17,8 @@ package enum Resources: Sendable {
     case all(Access, ResourceKind)
     /// One resource, named by this parameter of the path.
     case path(Access, ResourceKind, String)
+    /// The topic in the path. It needs `manage`, or the grants of ``Identity/mayCreateBriefTopic(_:)``, which the handler limits.
+    case topicSettings
     /// One resource, named by this parameter of the query.
     case query(Access, ResourceKind, String)
     /// Every resource whose name begins with this parameter of the query. One grant must cover the whole prefix.
@@ -39,6 +41,7 @@ package enum Resources: Sendable {
     var subject: (access: Access, kind: ResourceKind)? {
         switch self {
         case .closed, .everything, .eachEntry, .ofStream: nil
+        case .topicSettings: (.manage, .topic)
         case .filtered(let kind): (kind.listing, kind)
         case .all(let access, let kind), .eachChecked(let access, let kind), .path(let access, let kind, _),
             .query(let access, let kind, _), .queryPrefix(let access, let kind, _), .body(let access, let kind, _),
@@ -65,6 +68,9 @@ package enum Resources: Sendable {
             guard grants.readsEverything else { throw identity.lacks("\(Grant.readEverything)") }
         case .all(let access, let kind): try identity.require(access, kind, prefix: "")
         case .path(let access, let kind, let name): try identity.require(access, kind, call.parameter(name))
+        case .topicSettings:
+            let topic = call.parameter("topic")
+            if !identity.mayCreateBriefTopic(topic) { try identity.require(.manage, .topic, topic) }
         case .query(let access, let kind, let name):
             guard let value = call.query[name] else { throw .invalidParameter(name, "is missing") }
             try identity.require(access, kind, value)
@@ -87,7 +93,8 @@ package enum Resources: Sendable {
             try call.identity.require(access, kind, name)
         case .bodyNames(let access, let kind, let names):
             for name in names(call.json) { try call.identity.require(access, kind, name) }
-        case .closed, .everything, .all, .path, .query, .queryPrefix, .eachChecked, .eachEntry, .ofStream, .filtered:
+        case .closed, .everything, .all, .path, .topicSettings, .query, .queryPrefix, .eachChecked, .eachEntry,
+            .ofStream, .filtered:
             break
         }
     }

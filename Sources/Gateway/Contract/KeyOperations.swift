@@ -257,7 +257,15 @@ extension Operation {
                 "After this time, and once half of the keys are read, the others get status 503 and the code `slow_key`."
             )
         ],
-        body: .closed([.required("keys", .list(.keyName, batchSize))]).example(#"{"keys":["a","b"]}"#),
+        body: .closed([
+            .required("keys", .list(.keyName, batchSize)),
+            .optional(
+                "versions", .list(.text.orNull, batchSize),
+                "The known version of each key, or null for an absent one. Needs `wait_ms`."),
+            .optional(
+                "wait_ms", .whole(0...KeyWaits.waitMsMax),
+                "How long to wait until a key differs from `versions`. The response has all keys either way."),
+        ]).example(#"{"keys":["a","b"]}"#),
         idempotencyKey: .ignored,
         answers: [results([.optional("value", .any), .optional("value_base64", .base64)])])
 

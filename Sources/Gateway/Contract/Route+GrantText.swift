@@ -15,6 +15,8 @@ extension Route {
         case .queryPrefix(let access, let kind, let name): "Grant: \(grant(access, kind, "{\(name)}*"))."
         case .bodyNames(let access, let kind, _), .eachChecked(let access, let kind):
             "Grant: \(grant(access, kind, "NAME")) for each \(kind.name)."
+        case .topicSettings:
+            "Grant: \(grant(.manage, .topic, "{topic}")); or to create \(ManagedTopicLimits.briefTopic), \(grant(.write, .topic, "{topic}")) with \(grant(.manage, .queue, "{topic}"))."
         case .eachEntry: "Each entry needs the grant of its own route."
         case .ofStream: "It needs the grant of the stream."
         case .filtered(let kind): "With grants, it shows only what \(grant(kind.listing, kind, "NAME")) permits."

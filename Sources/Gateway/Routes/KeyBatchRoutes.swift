@@ -50,13 +50,47 @@ struct KeyBatchRoutes {
     private func read(_ call: Call) async throws -> Response {
         var fields = try FieldReader(call)
         let keys = fields.batch("keys").enumerated().compactMap { fields.batchKey($1, field: "keys[\($0)]") }
+        let wait = fields.wait(forKeys: keys.count)
         try fields.check()
-        let waitMs = try Self.keyWaitMs(of: call)
+        let keyWaitMs = try Self.keyWaitMs(of: call)
+        if let wait, wait.ms > 0 {
+            let changed = try await LongWait().run(for: call, in: services.context) {
+                try await services.context.keyWaits.firstChange(of: keys, waitMs: wait.ms, for: call) {
+                    try await read(keys, waitMs: keyWaitMs, for: call) { Self.compare(keys, $0, with: wait.versions) }
+                }
+            }
+            if let changed { return changed }
+        }
+        return try await read(keys, waitMs: keyWaitMs, for: call) { Self.response(reading: keys, $0) }
+    }
+
+    /// The results count towards the gateway's memory until `use` returns.
+    private func read<Value>(
+        _ keys: [Key], waitMs: Int?, for call: Call, _ use: ([Result<Found, Problem>]) -> Value
+    ) async throws -> Value {
         let memory = try await services.context.memory.reservePage(for: call)
         defer { memory.release() }
         let results = await find(keys, waitMs: waitMs, for: call)
-        return Self.response(keys, results.map { $0?.mapError(Problem.init).flatMap(\.self) ?? .failure(Self.slowKey) })
-        { found, writer in
+        return use(results.map { $0?.mapError(Problem.init).flatMap(\.self) ?? .failure(Self.slowKey) })
+    }
+
+    /// A key that could not be read may have changed.
+    private static func compare(_ keys: [Key], _ results: [Result<Found, Problem>], with versions: [String?])
+        -> KeyWaits.Finding<Response>
+    {
+        var bytes = 0
+        for (result, version) in zip(results, versions) {
+            switch result {
+            case .success(let found) where found.version == version: bytes += found.value.count
+            case .failure(let problem) where problem.status == .notFound && version == nil: break
+            default: return .changed(response(reading: keys, results))
+            }
+        }
+        return .unchanged(valueBytes: bytes)
+    }
+
+    private static func response(reading keys: [Key], _ results: [Result<Found, Problem>]) -> Response {
+        response(keys, results) { found, writer in
             guard writer.bytes.count < Self.responseBytesMax else {
                 return Self.write(Self.responseTooLarge, to: &writer)
             }
@@ -160,13 +194,14 @@ struct KeyBatchRoutes {
                 return Self.response(to: writes, results.map(\.writeAnswer))
             }
         }
-        return .callback { [client = services.client] respond in
+        return .callback { [client = services.client, waits = services.context.keyWaits] respond in
             let number = call.attempt.flatMap { attempts.begin($0.id, of: call.identity, entries) }
             KeyFanOut<WriteAnswer>.run(count: writes.count, inFlightMax: Self.writesInFlightMax) { index, done in
                 let (key, change) = writes[index]
                 client.write(key, change, consistency: .quorum, trace: trace, within: window, completion: done)
             } completion: {
                 if number != nil { attempts.finish(number, $0.map { AttemptResult($0) }) }
+                waits.wake(writes.lazy.map { $0.key })
                 respond(.success(Self.response(to: writes, $0)))
             }
         }
@@ -273,6 +308,25 @@ extension FieldReader {
             return []
         }
         return entries
+    }
+
+    /// The members `wait_ms` and `versions`, which are valid only together.
+    fileprivate mutating func wait(forKeys count: Int) -> (ms: UInt64, versions: [String?])? {
+        guard has("wait_ms") || has("versions"), let ms = whole("wait_ms", 0...KeyWaits.waitMsMax),
+            let entries = elements("versions")
+        else { return nil }
+        if entries.count != count {
+            add("versions", "expected one for each of the \(count) keys, found \(entries.count)")
+        }
+        var versions: [String?] = []
+        for (index, entry) in entries.prefix(count).enumerated() {
+            switch entry {
+            case .string(let text): versions.append(text)
+            case .null: versions.append(nil)
+            default: add("versions[\(index)]", "expected a string or null, found \(entry.kind)")
+            }
+        }
+        return (UInt64(ms), versions)
     }
 
     mutating func batchKey(_ value: JSONValue, field: String) -> Key? {

@@ -267,7 +267,9 @@ struct KeyRoutes {
         let trace = call.record.trace.context
         return .callback { done in
             services.client.write(write.key, write.change, consistency: write.consistency.wire, trace: trace) {
-                written in done(Result { write.answer(try written.get()) })
+                written in
+                services.context.keyWaits.wake(CollectionOfOne(write.key))
+                done(Result { write.answer(try written.get()) })
             }
         }
     }
@@ -286,6 +288,7 @@ struct KeyRoutes {
             default: try await services.client.compareAndSet(write.key, write.value, if: wanted, ttlMs: write.ttlMs)
             }
         }
+        services.context.keyWaits.wake(CollectionOfOne(write.key))
         return write.answer(answer)
     }
 

@@ -13,7 +13,7 @@ struct TopicRoutes {
             Route(
                 .get, "/topics", .client, .listTopics(services.configuration.limits), touches: .filtered(.topic), list),
             Route(.get, "/topics/{topic}", .client, .readTopic, touches: .path(.view, .topic, "topic"), describe),
-            Route(.put, "/topics/{topic}", .admin, Operation.putTopic.checkedByHandler, touches: managed, put),
+            Route(.put, "/topics/{topic}", .admin, Operation.putTopic.checkedByHandler, touches: .topicSettings, put),
             Route(.delete, "/topics/{topic}", .admin, .deleteTopic, touches: managed, delete),
         ]
     }
@@ -85,6 +85,9 @@ struct TopicRoutes {
         try quota?.check(
             wanted, replacing: present?.configuration,
             replicasMax: TopicConfiguration().replicated(asIn: services.client.cluster).replicationFactor)
+        guard call.identity.may(.manage, .topic, name) else {
+            return try await createBrief(name, wanted, isNew: present == nil, call)
+        }
         if let present, wanted == present.configuration { return document(present) }
         let partitions = PartitionQuota(of: call.identity, in: services.context)
         return try await partitions.admit(name, partitions: wanted.partitions) {
@@ -93,13 +96,27 @@ struct TopicRoutes {
         }
     }
 
+    /// It never changes a topic, not even one that another client has created meanwhile.
+    private func createBrief(_ name: String, _ wanted: TopicConfiguration, isNew: Bool, _ call: Call) async throws
+        -> Response
+    {
+        guard ManagedTopicLimits.isBrief(wanted), let made = try await services.client.topic(name, creating: wanted),
+            made.configuration == wanted
+        else { throw call.identity.lacks("manage:topic:\(name)") }
+        return isNew ? created(made) : document(made)
+    }
+
+    private func created(_ topic: TopicInfo) -> Response {
+        document(topic, status: .created, headers: [.location: "/topics/\(PercentCoding.encoded(topic.name))"])
+    }
+
     private func create(_ name: String, _ wanted: TopicConfiguration) async throws -> Response {
         guard let made = try await services.client.topic(name, creating: wanted) else { throw Self.unknown(name) }
         guard made.configuration == wanted else {
             // Somebody else was faster, and wanted it otherwise.
             return document(try await services.client.alterTopic(name, wanted))
         }
-        return document(made, status: .created, headers: [.location: "/topics/\(PercentCoding.encoded(name))"])
+        return created(made)
     }
 
     /// Whether the audit topic may be configured so: it can be created without compaction, and afterwards only its retention changes.

@@ -32,6 +32,7 @@ struct TransactionRoutes {
             refusal.headers = headers
             throw refusal
         }
+        services.context.keyWaits.wake(transaction.writes.lazy.map { $0.key })
         return .object(status: result.isPending ? .accepted : .ok, headers: headers) {
             TransactionDocument.writeMembers(of: result, for: transaction, to: &$0)
         }

@@ -54,6 +54,7 @@ struct GrantMatrixTests {
             case .eachChecked(let access, let kind): may(access, kind.name, nil)
             case .filtered(let kind): may(["topic", "queue"].contains(kind.name) ? .view : .read, kind.name, nil)
             case .eachEntry: may(.publish, "topic", "7")
+            case .topicSettings: may(.manage, "topic", "7")
             case .ofStream: true
             }
         }

@@ -37,6 +37,26 @@ struct PartitionQuotaTests {
         }
     }
 
+    @Test func `the grants of an owning queue create a brief topic, and change none`() async throws {
+        try await RealGateway.with(Self.configure) { gateway in
+            let team = try await gateway.account("team", "write:topic:shop.*", "write:queue:shop.*")
+            let brief = #"{"partitions":2,"retention_ms":3600000}"#
+            #expect(try await gateway.call("PUT /topics/shop.old", #"{"partitions":2}"#).status == "201")
+            for status in ["201", "200"] { #expect(try await put(["/topics/shop.a": brief], as: team) == [status]) }
+            let refused = [
+                "/topics/shop.a": #"{"partitions":3}"#, "/topics/shop.old": brief, "/topics/other": brief,
+                "/topics/shop.b": "{}",
+                "/topics/shop.c": #"{"retention_ms":3600001}"#,
+                "/topics/shop.d": #"{"partitions":9,"retention_ms":1000}"#,
+            ]
+            #expect(try await Set(put(refused, as: team)) == ["403"])
+            #expect(
+                try await gateway.client.topics().map(\.configuration.retentionMs) == [
+                    3_600_000, TopicConfiguration().retentionMs,
+                ])
+        }
+    }
+
     @Test func `concurrent changes succeed as far as they fit`() async throws {
         try await RealGateway.with(Self.configure) { gateway in
             let team = try await gateway.account("team", "manage:topic:shop.*")

@@ -23,6 +23,7 @@ import Testing
             let parameters = route.describedParameters
             switch resources {
             case .path(_, _, let parameter): #expect(route.openPath.contains("{\(parameter)}"), name)
+            case .topicSettings: #expect(route.openPath.contains("{topic}"), name)
             case .query(_, _, let parameter), .queryPrefix(_, _, let parameter):
                 #expect(parameters.contains { $0.place == .query && $0.name == parameter }, name)
             case .body, .bodyNames, .eachEntry, .ofStream: #expect(route.body == .json, name)
