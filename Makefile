@@ -119,7 +119,7 @@ PACKAGES := liblz4-dev libsqlite3-dev libssl-dev libjemalloc-dev libmosquitto-de
 TEST_PACKAGES := python3 strace sqlite3 openssl git
 # Tools of the process tests. Debian starts some of them as services, so only `make test-tools` installs them.
 TOOL_PACKAGES := python3-venv curl procps jq xz-utils chromium iproute2 openssh-server tshark prometheus haproxy \
-  prometheus-alertmanager systemd mosquitto mosquitto-clients nftables
+  prometheus-alertmanager systemd mosquitto mosquitto-clients nftables rsync restic rabbitmq-server nginx-light
 
 help:
 	@echo "make up      build and run a cluster with its applications on this machine (Ctrl-C stops it); OPTIMISED=1 for full speed"
@@ -286,14 +286,15 @@ soak: $(PROGRAM) http-clients
 test-tools: test-packages
 	@.ci/packages $(TOOL_PACKAGES)
 	$(MAKE) http-clients
+	@.ci/valkey
 
 # The process tests' Python environment: an OpenAPI tester, a client generator, and the tools that build and test the client packages.
-PYTHON_PACKAGES := schemathesis==4.32.5 openapi-python-client==0.29.1 httpx==0.28.1 httptools==0.9.0 pytest==9.2.0 flit_core==4.2.0 \
+PYTHON_PACKAGES := schemathesis==4.32.5 openapi-python-client==0.29.1 httpx==0.28.1 httptools==0.9.0 pytest==9.2.0 hatchling==1.33.0 \
   pymavlink==2.4.50 pyserial==3.5 shapely==2.2.0 mavsdk==4.1.0 deno==2.9.8 opentelemetry-sdk==1.46.2
 # SQS clients. The older boto3 speaks the Query protocol, and has a folder of its own.
 PYTHON_PACKAGES += boto3==1.45.10 botocore==1.45.10 awscli==1.46.3 celery==5.7.0 kombu==5.7.0 pycurl==7.49.1
-# Celery's monitor, and the client of the result backend that a benchmark compares with.
-PYTHON_PACKAGES += flower==2.2.0 redis==8.2.1
+# Celery's monitor, the client of the result backend that Stormo is compared with, and a pool.
+PYTHON_PACKAGES += flower==2.2.0 redis==8.2.1 gevent==26.9.0
 QUERY_CLIENT := boto3==1.26.27 botocore==1.29.27 s3transfer==0.6.2 urllib3==1.26.20
 http-clients:
 	.build/python/bin/schemathesis --version > /dev/null 2>&1 || { rm -rf .build/python && python3 -m venv .build/python; }

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""Compares Celery on Stormo with Celery on RabbitMQ and Valkey, in turns, and writes the table of docs/benchmarks/celery.md.
+"""Compares Celery on Stormo, natively and through SQS, with RabbitMQ and Valkey, in turns, and writes the table of docs/benchmarks/celery.md.
 
-    .build/python/bin/python Tests/Benchmarks/celery-speed.py .build/release/stormo --valkey /usr/bin/valkey-server
+    .build/python/bin/python Tests/Benchmarks/celery-speed.py .build/release/stormo
 
-It needs `make http-clients`, the Python package redis, Debian's rabbitmq-server, and root or user namespaces. All servers and clients
+It needs `make test-tools`, and root or user namespaces. All servers and clients
 run in a network of their own, and end with the script. The machine should be idle for several minutes."""
 
 import argparse
@@ -30,6 +30,7 @@ from figures_kit import (
     output,
     positive,
     progress,
+    report,
 )
 from queue_kit import Cluster, cpu_seconds
 
@@ -37,8 +38,13 @@ RABBITMQ = pathlib.Path("/usr/lib/rabbitmq/bin")
 BLOCK = re.compile(r"(?s)(?<=<!-- bench-celery begin -->\n).*?(?=<!-- bench-celery end -->)")
 PATIENCE_SECONDS = 120
 CALLS = 100
-# Whether results are stored, and the prefetch multiplier. Celery's default is 4.
-CASES = {"no results": (False, 16), "no results, default prefetch": (False, 4), "results": (True, 16)}
+# Whether results are stored, whether tasks are acknowledged late, and the prefetch multiplier.
+CASES = {
+    "Celery's defaults": (False, False, 4),
+    "defaults, results": (True, False, 4),
+    "late acks": (False, True, 4),
+    "late acks, results, prefetch 16": (True, True, 16),
+}
 FIGURES = {
     "done": "tasks done per second",
     "sent": "tasks sent per second",
@@ -53,7 +59,7 @@ FIGURES = {
 class System:
     title: str
     settings: dict
-    backend: str
+    backend: str | None
     pids: list
 
 
@@ -118,10 +124,10 @@ def run_caller(*arguments):
     return json.loads(output(sys.executable, HERE / "celery_jobs.py", *arguments))
 
 
-def run_case(system, has_results, multiplier, folder, tasks):
+def run_case(system, has_results, acks_late, multiplier, folder, tasks):
     """Sends a backlog, and then starts the worker. Its figures begin at its first task, and the servers' include the sending."""
     queue = f"q{os.urandom(4).hex()}"
-    settings = {"task_default_queue": queue, "task_acks_late": True, "worker_prefetch_multiplier": multiplier, "worker_enable_remote_control": False}
+    settings = {"task_default_queue": queue, "task_acks_late": acks_late, "worker_prefetch_multiplier": multiplier, "worker_enable_remote_control": False}
     os.environ["SETTINGS"] = json.dumps(system.settings | settings | ({"result_backend": system.backend} if has_results else {}))
     done, servers_before = folder / queue, cpu_seconds(system.pids)
     done.touch()
@@ -138,32 +144,36 @@ def run_case(system, has_results, multiplier, folder, tasks):
 
 
 def measure(options, folder):
-    os.environ["HOME"] = str(folder)
+    os.environ.update(HOME=str(folder), STORMO_GATEWAY_SQS="true", AWS_DEFAULT_REGION="us-east-1")
     peers, runs = start_peers(folder, options.valkey), collections.defaultdict(lambda: collections.defaultdict(list))
     with Cluster(options.program, folder, gateways=1) as cluster:
         url = f"stormo://:{cluster.token}@127.0.0.1:{cluster.ports[0]}"
-        systems = [System("Stormo", {"broker_url": url}, url, cluster.pids("")), peers]
+        key = report(options.program, "token", "create", "bench", "--role", "operator", "--sqs", "--data", cluster.data)
+        sqs_url = f"sqs://{key['access_key_id']}:{key['secret_access_key']}@127.0.0.1:{cluster.ports[0]}"
+        native = System("`stormo.celery`", {"broker_url": url}, url, cluster.pids(""))
+        sqs = System("Stormo's SQS", {"broker_url": sqs_url}, None, cluster.pids(""))
         for turn in range(options.rounds):
             for case, arguments in CASES.items():
-                for system in systems[:: -1 if turn % 2 else 1]:
+                for system in [native, peers, *([] if arguments[0] else [sqs])][:: -1 if turn % 2 else 1]:
                     figures = run_case(system, *arguments, folder, options.tasks)
                     progress(f"{case}, {system.title}: { {name: number(value) for name, value in figures.items()} }")
                     for name, value in figures.items():
                         runs[case, name][system.title].append(value)
     groups(r"quorum\s+\[(r\d@localhost,? ?){3}\]", output(RABBITMQ / "rabbitmqctl", "-n", "r0@localhost", "list_queues", "type", "online"))
-    rows = [["case", "figure", *(system.title for system in systems), "ratio"]]
+    rows = [["case", "figure", native.title, peers.title, "ratio", sqs.title]]
     for case in CASES:
         for name, title in FIGURES.items():
             if (case, name) in runs:
-                ours, theirs = (statistics.median(runs[case, name][system.title]) for system in systems)
-                rows.append([case, title, number(ours), number(theirs), f"{ours / theirs:.2f}"])
+                ours, theirs = (statistics.median(runs[case, name][system.title]) for system in (native, peers))
+                by_sqs = number(statistics.median(values)) if (values := runs[case, name][sqs.title]) else ""
+                rows.append([case, title, number(ours), number(theirs), f"{ours / theirs:.2f}", by_sqs])
     return f"Medians of {options.rounds} runs with {options.tasks:,} tasks, on {machine()}.\n\n{markdown(rows)}"
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("program", type=absolute)
-    parser.add_argument("--valkey", type=absolute, required=True, help="the program valkey-server")
+    parser.add_argument("--valkey", type=absolute, default=pathlib.Path(sys.executable).with_name("valkey-server"), help="the program valkey-server")
     parser.add_argument("--rounds", type=positive, default=3)
     parser.add_argument("--tasks", type=positive, default=2_000, help="in each run")
     parser.add_argument("--page", type=absolute, default=HERE.parents[1] / "docs/benchmarks/celery.md", help="the page to update")

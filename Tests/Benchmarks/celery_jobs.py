@@ -50,7 +50,7 @@ def call(count):
         assert chord([echo.s(number) for number in range(int(count))], echo.s())().get(WAIT_SECONDS) == list(range(int(count)))
 
     round_trip()
-    return {"round_trip": statistics.median(round_trip() for _ in range(int(count))) * 1e3, "chord": timed(join) * 1e3}
+    return {"round_trip": statistics.median(round_trip() for _ in range(int(count))) * 1e3, "chord": statistics.median(timed(join) for _ in range(3)) * 1e3}
 
 
 if __name__ == "__main__":

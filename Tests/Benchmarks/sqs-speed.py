@@ -1,10 +1,9 @@
 #!/usr/bin/env python3
-"""Compares SQS with the native routes, and Celery on Stormo with Celery on RabbitMQ, and writes the tables of docs/benchmarks/README.md.
+"""Compares SQS with the native routes, and writes the table of docs/benchmarks/README.md.
 
     .build/python/bin/python Tests/Benchmarks/sqs-speed.py .build/release/stormo
 
-It needs `make http-clients`, Debian's rabbitmq-server (whose service may be stopped), and root or user namespaces. All servers and
-clients run in a network of their own, and end with the script. The machine should be idle for about three minutes."""
+It needs root or user namespaces. All servers and clients run in a network of their own, and end with the script."""
 
 import argparse
 import asyncio
@@ -22,10 +21,8 @@ import tempfile
 import time
 
 from figures_kit import (
-    HERE,
     PAGE,
     absolute,
-    groups,
     machine,
     markdown,
     number,
@@ -36,10 +33,8 @@ from figures_kit import (
 )
 from queue_kit import Cluster, Connection, cpu_seconds
 
-RABBITMQ = pathlib.Path("/usr/lib/rabbitmq/bin")
 BLOCK = re.compile(r"(?s)(?<=<!-- bench-sqs begin -->\n).*?(?=<!-- bench-sqs end -->)")
 BATCH = 10
-PATIENCE_SECONDS = 300
 
 
 class Native(Connection):
@@ -118,57 +113,6 @@ async def compare_routes(cluster, key, options):
     return rows
 
 
-def wait_for(condition, process, log):
-    deadline = time.monotonic() + PATIENCE_SECONDS
-    while not condition():
-        if process.poll() is not None or time.monotonic() > deadline:
-            raise SystemExit(f"{process.args} failed:\n{log.read_text()[-3000:]}")
-        time.sleep(0.2)
-
-
-def start(command, log, **variables):
-    with log.open("w") as file:
-        return subprocess.Popen(command, env=os.environ | variables, stdin=subprocess.DEVNULL, stdout=file, stderr=file)
-
-
-def start_rabbit(folder, index):
-    """Returns the node's process id and version once it has joined the earlier nodes."""
-    home = folder / f"rabbit{index}"
-    home.mkdir()
-    peers = "".join(f"cluster_formation.classic_config.nodes.{peer} = r{peer}@localhost\n" for peer in range(index + 1))
-    (home / "rabbitmq.conf").write_text(f"cluster_formation.peer_discovery_backend = classic_config\n{peers}")
-    paths = {"CONFIG_FILE": "rabbitmq.conf", "MNESIA_BASE": "data", "LOG_BASE": "logs", "ENABLED_PLUGINS_FILE": "plugins", "PID_FILE": "pid"}
-    settings = {"NODENAME": f"r{index}@localhost", "NODE_PORT": 5672 + index, "LOGS": "-"} | {name: home / path for name, path in paths.items()}
-    log = home / "log"
-    process = start([RABBITMQ / "rabbitmq-server"], log, **{f"RABBITMQ_{name}": str(value) for name, value in settings.items()})
-    wait_for(lambda: "Server startup complete" in log.read_text(), process, log)
-    return int((home / "pid").read_text()), groups(r"Starting RabbitMQ (\S+)", log.read_text())[0]
-
-
-def run_celery(broker, pids, folder, tasks):
-    """Returns the tasks sent and done per second, and the servers' CPU time per task in milliseconds."""
-    queue = f"celery-{os.urandom(4).hex()}"
-    os.environ.update(BROKER=broker, QUEUE=queue)
-    done, log, before = folder / queue, folder / "worker.log", cpu_seconds(pids)
-    done.touch()
-    sent = float(output(sys.executable, HERE / "sqs_jobs.py", done, tasks))
-    flags = ["--concurrency", "4", "--without-gossip", "--without-mingle", "--without-heartbeat"]
-    worker = start([sys.executable, "-m", "celery", "--workdir", HERE, "-A", "sqs_jobs", "worker", *flags], log)
-    wait_for(lambda: done.read_text().count("\n") > tasks, worker, log)
-    used = cpu_seconds(pids) - before
-    worker.terminate()
-    worker.wait()
-    times = list(map(float, done.read_text().split()))
-    return sent, tasks / (max(times) - min(times)), used / tasks * 1e3
-
-
-def measure_celery(title, broker, pids, folder, options):
-    runs = [run_celery(broker, pids, folder, options.tasks) for _ in range(options.rounds)]
-    sent, done, cost = (number(statistics.median(values)) for values in zip(*runs, strict=True))
-    progress(row := [title, sent, done, f"{cost} ms"])
-    return row
-
-
 def measure(options, folder):
     os.environ.update(HOME=str(folder), STORMO_GATEWAY_SQS="true", AWS_EC2_METADATA_DISABLED="true", AWS_DEFAULT_REGION="us-east-1")
     with Cluster(options.program, folder, gateways=1) as cluster:
@@ -176,16 +120,7 @@ def measure(options, folder):
         # The gateway learns of a key within a second.
         time.sleep(1.1)
         routes = markdown(asyncio.run(compare_routes(cluster, key, options)))
-        if options.routes_only:
-            return routes
-        broker = f"sqs://{key['access_key_id']}:{key['secret_access_key']}@127.0.0.1:{cluster.ports[0]}"
-        rows = [measure_celery("Stormo", broker, cluster.pids(""), folder, options)]
-    pids, versions = zip(*(start_rabbit(folder, index) for index in range(3)), strict=True)
-    rows.append(measure_celery(f"RabbitMQ {versions[0]}", "amqp://127.0.0.1:5672", pids, folder, options))
-    queues = output(RABBITMQ / "rabbitmqctl", "-n", "r0@localhost", "list_queues", "name", "type", "online")
-    groups(r"celery-\w+\s+quorum\s+\[r\d@localhost, ?r\d@localhost, ?r\d@localhost\]", queues)
-    celery = markdown([["Celery's broker", "tasks sent per second", "tasks done per second", "servers' CPU time per task"], *rows])
-    return f"Medians of runs with {options.messages:,} messages and {options.tasks:,} tasks, on {machine()}.\n\n{routes}\n{celery}"
+    return f"Medians of runs with {options.messages:,} messages, on {machine()}.\n\n{routes}"
 
 
 def main():
@@ -193,12 +128,8 @@ def main():
     parser.add_argument("program", type=absolute)
     parser.add_argument("--rounds", type=positive, default=3)
     parser.add_argument("--messages", type=positive, default=4_800, help="in each run of the routes")
-    parser.add_argument("--tasks", type=positive, default=1_000, help="in each run of Celery")
-    parser.add_argument("--routes-only", action="store_true", help="print the first table, and leave the page as it is")
     parser.add_argument("--page", type=absolute, default=PAGE, help="the page to update")
     options = parser.parse_args()
-    if not options.routes_only and not RABBITMQ.is_dir():
-        parser.error("RabbitMQ is missing: install Debian's rabbitmq-server")
     if os.getpid() != 1:
         namespaces = ["--net", "--pid", "--mount-proc", "--kill-child", *(["--map-root-user"] if os.geteuid() else [])]
         environment = {"PATH": f"{os.environ['PATH']}:/usr/sbin:/sbin", "LANG": "C.UTF-8", "PYTHONDONTWRITEBYTECODE": "1"}
@@ -206,8 +137,7 @@ def main():
             sys.exit(subprocess.call(["unshare", *namespaces, sys.executable, *sys.argv], env=environment | {"TMPDIR": folder}))
     output("ip", "link", "set", "lo", "up")
     print(result := measure(options, pathlib.Path(tempfile.mkdtemp())))
-    if not options.routes_only:
-        options.page.write_text(BLOCK.sub(lambda _: f"\n{result}\n", options.page.read_text()))
+    options.page.write_text(BLOCK.sub(lambda _: f"\n{result}\n", options.page.read_text()))
 
 
 main()

@@ -112,8 +112,7 @@ groups:
           action: Run `stormo status` to find the late or missing primaries.
 
       - alert: StormoQueueBehind
-        # Celery's queues for commands and events have no workers.
-        expr: max by (queue) (stormo_queue_oldest_ready_age_seconds{queue!~".*[.][.]x[.].*"}) > 300
+        expr: max by (queue) (stormo_queue_oldest_ready_age_seconds) > 300
         for: 10m
         labels: {severity: warning}
         annotations:

@@ -1,5 +1,6 @@
 """The tests' Celery application. A worker finds its URL in JOBS_URL, and its further settings in JOBS_SETTINGS."""
 
+import ctypes
 import json
 import os
 import signal
@@ -93,6 +94,21 @@ def hold(self, path):
     while not Path(f"{path}.go").exists():
         time.sleep(0.05)
     return self.request.hostname
+
+
+@shared_task
+def kill_worker_once(path):
+    """A child of the prefork pool starts before its parent acknowledges, so a busy machine needs the pause."""
+    append(path, "start")
+    if len(Path(path).read_text().split()) == 1:
+        time.sleep(0.01 if os.getpid() == os.getpgrp() else 0.5)
+        os.killpg(0, signal.SIGKILL)
+
+
+@shared_task
+def block(path, seconds):
+    append(path, "start")
+    ctypes.PyDLL(None).sleep(seconds)
 
 
 def die_once(path):

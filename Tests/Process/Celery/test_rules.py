@@ -52,29 +52,48 @@ def test_a_url_is_read_whole():
 
 
 @pytest.mark.parametrize("seed", range(20))
-def test_a_message_runs_again_only_after_it_was_returned(seed):
-    """Leases end at random, and confirmations of settlements come late."""
-    chance, ledger, now = random.Random(seed), Ledger(), datetime.now(UTC)
-    unsettled, running, finished, in_flight = set(range(30)), {}, collections.Counter(), []
-    for step in itertools.count():
+def test_a_message_starts_only_under_its_lease_and_runs_again_only_after_it_was_returned(seed):
+    """Leases end and channels close at random, and confirmations of settlements come late."""
+    chance, ledger, published, channel = random.Random(seed), Ledger(), datetime.now(UTC), 0
+    unsettled, reserved, running, finished, in_flight, lease_ends = set(range(30)), [], {}, collections.Counter(), [], {}
+    for now in itertools.count():
         if not unsettled:
             break
-        assert step < 100_000, "a message was dropped without a settlement"
-        match chance.randrange(4):
+        assert now < 100_000, "a message was dropped without a settlement"
+        match chance.randrange(7):
             case 0:
                 number = chance.choice(sorted(unsettled))
-                message = Message(0, number, now, None, b"", {}, f"receipt{step}", 1, queue="q", id=f"0@{number}")
-                if (tag := ledger.admit(message)) and ledger.deliver(tag):
-                    assert number not in running and not finished[number]
-                    running[number] = tag
-            case 1 if running:
+                message = Message(0, number, published, None, b"", {}, f"receipt{now}", 1, queue="q", id=f"0@{number}")
+                lease_ends[number] = now + 20
+                if (tag := ledger.admit(message, channel, 20, now)) and ledger.deliver(tag, channel):
+                    reserved.append((number, tag, channel))
+            case 1 if reserved:
+                number, tag, owner = reserved.pop(chance.randrange(len(reserved)))
+                if ledger.may_start(tag, owner, now):
+                    assert number not in running and not finished[number] and now < lease_ends[number]
+                    running[number] = (tag, owner)
+                    ledger.start(tag, owner, lambda number=number: number in running)
+                elif owner == channel:
+                    assert ledger.owners_in_doubt(now) == {channel}
+                    ledger.close(channel, now, keeps_running=True)
+                    channel += 1
+            case 2 if running:
                 number, verb = chance.choice(sorted(running)), chance.choice(["ack", "nack"])
-                ledger.settle(running.pop(number), verb)
-                finished[number] += verb == "ack"
-            case 2:
-                in_flight = ledger.settlements()
+                tag, owner = running.pop(number)
+                # Celery may cancel the task of a closed channel, and then settles nothing.
+                if owner == channel or chance.random() < 0.7:
+                    assert ledger.settle(tag, owner, verb)
+                    finished[number] += verb == "ack"
             case 3:
+                in_flight = ledger.settlements()
+            case 4:
                 unsettled -= {settlement.message.offset for settlement in in_flight if settlement.verb == "ack"}
                 ledger.confirm(in_flight)
-        assert {message.offset for message in ledger.held()} == set(running)
+            case 5:
+                due = [held.message for held in ledger.due_extensions(now)]
+                stale = [message for message in due if now >= lease_ends[message.offset]]
+                lease_ends |= {message.offset: now + 20 for message in due if message not in stale}
+                assert ledger.renew(due, stale, now) == len(stale)
+            case 6:
+                ledger.return_abandoned(now)
     assert list(finished.values()) == [1] * 30

@@ -1,16 +1,21 @@
 """Tasks, workflows, remote control and events, with two workers that all tests share."""
 
 import contextlib
+import dataclasses
+import random
 import time
 
 import httpx
 import jobs
 import kit
 import pytest
+import stormo
 from celery import chain, chord, group
 from celery.exceptions import ChordError, TaskRevokedError
 from celery.exceptions import TimeoutError as ResultTimeout
 from kombu.exceptions import EncodeError, OperationalError
+from stormo._sync_pool import Pool
+from stormo.celery import _polling
 
 WAIT = kit.PATIENCE_SECONDS
 WORKERS = {"w0@test", "w1@test"}
@@ -80,16 +85,59 @@ def test_a_failed_member_fails_the_body(served):
     assert isinstance(error, ChordError) and "KeyError" in str(error)
 
 
+def parts_of(served):
+    return [entry.key for entry in served.cluster.client.scan(f"{served.namespace}/parts")]
+
+
 def test_what_is_too_large_fails_alone(served):
-    for task in (jobs.text, jobs.fail):
-        with pytest.raises(EncodeError, match="at most 1,000,000"):
-            task.delay(1_100_000).get(WAIT)
-    assert "at most 1,000,000" in str(error_of(served, chord([jobs.text.s(1_100_000)], jobs.echo.s())()))
-    assert "413" in str(error_of(served, chord([jobs.text.s(600_000), jobs.text.s(600_000)], jobs.echo.s())()))
-    with pytest.raises(Exception, match="413|422"):
-        jobs.echo.delay("x" * 1_100_000)
-    assert len(jobs.text.delay(990_000).get(WAIT)) == 990_000
-    assert len(chord([jobs.text.s(700_000)], jobs.echo.s())().get(WAIT)[0]) == 700_000
+    with pytest.raises(EncodeError, match="at most 64,000,000"):
+        jobs.text.delay(64_000_000).get(WAIT)
+    assert "at most 64,000,000" in str(error_of(served, chord([jobs.text.s(64_000_000)], jobs.echo.s())()))
+    served.app.backend.mark_as_failure("huge", KeyError("k" * 64_000_000))
+    assert isinstance(served.app.AsyncResult("huge").result, EncodeError)
+    with pytest.raises(stormo.Refused, match="413.*at most 64,000,000"):
+        jobs.echo.delay("x" * 48_000_000)
+    assert not parts_of(served)
+
+
+@pytest.mark.parametrize("length", [778_000, 1_039_500, 1_500_000])
+def test_a_large_value_arrives_whole_and_its_parts_end_with_it(served, length):
+    text = random.Random(length).randbytes(length // 2).hex()
+    results = [jobs.echo.apply_async([text], countdown=0.5), chord([jobs.echo.s(text)], jobs.echo.s())()]
+    assert [result.get(WAIT) for result in results] == [text, [text]]
+    for progress in (text, text[1:]):
+        served.app.backend.store_result("slow", progress, "PROGRESS")
+        assert served.app.AsyncResult("slow").info == progress
+    for result in [*results, served.app.AsyncResult("slow")]:
+        result.forget()
+    kit.eventually(lambda: not parts_of(served))
+
+
+def test_mget_returns_a_list(served):
+    backend = served.app.backend
+    backend.mark_as_done("known", 7)
+    missing, found = backend.mget([backend.get_key_for_task(name) for name in ("unknown", "known")])
+    assert missing is None and backend.decode(found)["result"] == 7
+
+
+def test_a_chord_is_sent_and_awaited_in_few_requests(served, monkeypatch):
+    requests, send = [], Pool.send
+    jobs.echo.delay(1).get(WAIT)
+    monkeypatch.setattr(Pool, "send", lambda pool, request: requests.append(request) or send(pool, request))
+    result = chord([jobs.echo.s(number) for number in range(50)], jobs.echo.s())()
+    assert result.get(WAIT, interval=WAIT) == list(range(50))
+    others = [request for request in requests if b"wait_ms" not in (request.body or b"")]
+    assert len(others) < min(15, len(requests))
+
+
+def test_a_gateway_that_cannot_wait_is_polled(served, monkeypatch):
+    def as_older(pool, request):
+        return send(pool, dataclasses.replace(request, body=request.body and request.body.replace(b'"wait_ms"', b'"new_wait_ms"')))
+
+    send = Pool.send
+    monkeypatch.setattr(Pool, "send", as_older)
+    monkeypatch.setattr(_polling, "_polls_until", {})
+    assert jobs.echo.apply_async([1], countdown=0.5).get(WAIT) == 1 and _polling._polls_until
 
 
 def test_routes(served):
@@ -148,6 +196,11 @@ def test_events(served):
                 assert time.monotonic() < deadline, events
                 with contextlib.suppress(TimeoutError):
                     consuming.drain_events(timeout=1)
+    client, topic = served.cluster.client, f"{served.namespace}..x.celeryev"
+    for_workers = [record.value for record in client.read(topic, 0, limit=1000).records if record.value]
+    assert {value["properties"]["delivery_info"]["routing_key"].split(".")[0] for value in for_workers} == {"worker"}
+    with pytest.raises(stormo.NotFound):
+        client.describe_queue(topic)
 
 
 def test_flower_shows_workers_and_tasks(served):

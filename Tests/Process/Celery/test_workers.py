@@ -7,7 +7,11 @@ import time
 import jobs
 import kit
 import pytest
+import stormo
 from celery import chord, group
+from celery.exceptions import ChordError
+from kombu import Queue
+from stormo.celery import _sweeper
 
 WAIT = kit.PATIENCE_SECONDS
 QUIET = ["--without-mingle", "--without-gossip"]
@@ -150,11 +154,65 @@ def test_the_guide(site):
     assert kit.run(sys.executable, "-c", program, cwd=site.folder) == "3\n90\n"
 
 
-def test_a_subscriber_goes_on_after_old_commands_were_dropped(site):
-    worker, topic = site.start_worker(*QUIET).wait_until_ready(), f"{site.namespace}..x.celery.pidbox"
+def test_workers_of_0_5_0_run_beside_new_ones_until_their_queue_of_commands_is_deleted(site):
+    kit.run("tar", "-xf", kit.PROJECT / "Tests/Process/Released/0.5.0/clients.tar.xz", "-C", site.folder)
+    (package,) = site.folder.glob("**/src/stormo")
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setitem(kit.ENVIRONMENT, "PYTHONPATH", f"{package.parent}:{kit.ENVIRONMENT['PYTHONPATH']}")
+        old = site.start_worker("--queues", "old").wait_until_ready()
+    worker, topic = site.start_worker().wait_until_ready(), f"{site.namespace}..x.celery.pidbox"
+    assert len(site.app.control.ping(timeout=WAIT, limit=2)) == 2
+    for first, last in (("old", "celery"), ("celery", "old")):
+        members = [jobs.echo.s(1).set(queue=first), jobs.echo.s(2).set(queue=last, countdown=1)]
+        assert chord(members, jobs.echo.s().set(queue=first))().get(WAIT) == [1, 2]
+    old.kill()
     assert site.app.control.ping(timeout=WAIT, limit=1)
     site.cluster.client.delete(f"{site.namespace}/trimmed/celery.pidbox")
     site.start("control", "enable_events").child.wait(WAIT)
     assert site.cluster.client.describe_queue(topic)["ready"] == 0
     site.cluster.client.delete_queue(topic)
     kit.eventually(lambda: "may have missed messages" in worker.log.read_text() and site.app.control.ping(limit=1))
+    with pytest.raises(stormo.NotFound):
+        site.cluster.client.describe_queue(topic)
+
+
+def test_a_chord_learns_of_a_member_that_was_revoked_while_no_worker_ran(site):
+    result = chord([jobs.echo.s(1), jobs.echo.s(2).set(countdown=1)], jobs.echo.s())()
+    result.parent[1].revoke()
+    site.start_worker(*QUIET)
+    assert isinstance(site.app.AsyncResult(result.id).get(WAIT, propagate=False), ChordError)
+    assert [member.state for member in result.parent] == ["SUCCESS", "REVOKED"]
+
+
+def test_the_queue_of_an_ended_caller_goes(site):
+    settings = {"result_backend": "rpc://", "result_expires": 3}
+    site.start_worker(*QUIET, **settings)
+    program = f"import jobs; app = jobs.create_app({site.url!r}, **{settings}); print(jobs.echo.delay(app.thread_oid).get({WAIT}))"
+    name = kit.run(sys.executable, "-c", program).strip()
+    assert site.describe(name)
+    kit.eventually(lambda: not list(site.cluster.client.scan(f"{site.namespace}/temporary/")))
+    with pytest.raises(stormo.NotFound):
+        site.cluster.client.describe_topic(f"{site.namespace}.{name}")
+
+
+def test_a_sweep_spares_what_a_task_still_needs(site, monkeypatch):
+    client, large = site.cluster.client, "x" * 800_000
+    monkeypatch.setattr(_sweeper, "PUBLISH_MAX", 0)
+    with site.app.connection() as connection:
+        channel, topology, names = connection.default_channel, connection.transport.topology, ["used", "full", "lasting", "unused"]
+        for name in names:
+            (queue := Queue(name, auto_delete=True, channel=channel)).declare()
+            assert queue.get() is None
+        Queue("lasting", channel=channel).declare()
+        topology.client.publish(topology.address.queue("full"), 1)
+        for name in names[1:]:
+            client.delete(f"{site.namespace}/in-use/{name}")
+        for name in ("purged", "ready", "delayed"):
+            jobs.echo.apply_async([large], queue=name, countdown=3600 if name == "delayed" else None)
+        channel.queue_purge("purged")
+        sweeper = _sweeper.Sweeper(topology)
+        for kept in (names, names[:3]):
+            sweeper.sweep()
+            assert list(filter(topology.has_queue, names)) == kept
+    assert sorted(entry.value["queue"].split(".")[1] for entry in client.scan(f"{site.namespace}/parts-of/")) == ["delayed", "ready"]
+    assert len(list(client.scan(f"{site.namespace}/parts/"))) == 4

@@ -5,7 +5,7 @@ extension ProcessTests {
     /// Runs `Tests/Process/Celery`: workers, beat and Flower on `stormo.celery`, through HAProxy and under kills.
     @Suite struct CeleryTests {
         private static let project = URL(filePath: #filePath).appending(path: "../../../..").standardized.path
-        private static let hasPython = FileManager.default.isExecutableFile(
+        static let hasPython = FileManager.default.isExecutableFile(
             atPath: "\(project)/.build/python/bin/python")
 
         @Test(
@@ -13,6 +13,10 @@ extension ProcessTests {
             .enabled(if: Namespaces.obstacle == nil, "this machine gives no namespaces"),
             arguments: [["test_rules.py", "test_tasks.py"], ["test_workers.py"], ["test_faults.py"]])
         func `the broker and the result backend serve Celery`(files: [String]) async throws {
+            try await Self.run(files)
+        }
+
+        static func run(_ files: [String]) async throws {
             let directory = try TestDirectory()
             let command = [
                 "/usr/bin/env", "STORMO_BINARY=\(StormoProcess.binary)", "\(Self.project)/Tests/Process/Celery/run",

@@ -11,7 +11,9 @@ import pytest
 PIP = ["-m", "pip", "--quiet", "--disable-pip-version-check", "--no-cache-dir"]
 OFFLINE = ["--no-index", "--no-build-isolation"]
 PROGRAM = """
-import pathlib, sys, stormo
+import pathlib, sys, kombu.transport
+assert "stormo" not in sys.modules and kombu.Connection("stormos://host").transport.driver_name == "stormo"
+import stormo
 folder = pathlib.Path(stormo.__file__).parent
 stormo.Client(sys.argv[1]).put(sys.argv[2], [folder.is_relative_to(sys.prefix), (folder / "py.typed").exists()])
 """

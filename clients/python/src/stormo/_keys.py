@@ -258,11 +258,21 @@ def get_many(session: Session, keys: Iterable[str], *, timeout: float | None = N
     session = session.limited(timeout)
     if isinstance(keys, str):
         raise TypeError("expected several keys, found one string")
+    return (yield from _read_many(session, list(dict.fromkeys(keys))))
+
+
+def await_change(session: Session, versions: dict[str, str | None], wait: float) -> Plan[dict[str, Entry]]:
+    """Works like `get_many`, once one of the first 1,000 keys has another version or after `wait` seconds. Needs 0.6.0."""
+    known = {"versions": list(versions.values())[:KEYS_PER_READ], "wait_ms": round(wait * 1000)}
+    return _read_many(session, list(versions), wait, known)
+
+
+def _read_many(session: Session, pending: list[str], wait: float = 0, known: Document | None = None) -> Plan[dict[str, Entry]]:
     entries: dict[str, Entry] = {}
-    pending = list(dict.fromkeys(keys))
     while pending:
         asked, pending = pending[:KEYS_PER_READ], pending[KEYS_PER_READ:]
-        document = yield from session.call(Request("POST", "/kv/batch/read", Safety.READ, {"keys": asked}))
+        document = yield from session.call(Request("POST", "/kv/batch/read", Safety.READ, {"keys": asked, **(known or {})}, wait=wait))
+        wait, known = 0, None
         for key, result in zip(asked, document["results"], strict=True):
             if result["status"] == 200:
                 entries[key] = entry_of(result)

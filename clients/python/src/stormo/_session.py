@@ -40,6 +40,8 @@ CLEANUP_MAX = 5.0
 UNKNOWN_RESPONSES_MAX = 3
 # A call that repeats itself after conflicts begins no round after this share of its timeout, so that the last one can end.
 CONFLICTS_SHARE = 0.75
+# A proxy that refuses so many attempts has lost all its gateways.
+PROXY_REFUSALS_MAX = 4
 FOREIGN_BODY_SHOWN_MAX = 200
 PAGE_MAX = 1000
 # A client has a batcher for each topic that it publishes to. Beyond this number it begins with new ones.
@@ -134,12 +136,19 @@ class Session:
         self.traceparent: str | None = None
         self.runtime = runtime
         self.write_ids = WriteIds()
+        # Whether a request fails as soon as no gateway accepts a connection, for a caller that has a retry policy of its own.
+        self.fails_fast = False
         # The session that belongs to no call.
         self.root = self
 
     @property
     def preferred(self) -> int:
         return self._reach.preferred
+
+    def prepare_post(self, path: str, body: bytes, timeout: float) -> Send:
+        """Returns a request to the preferred gateway, for a caller that sends it itself."""
+        gateway = self._gateways[self.preferred]
+        return Send("POST", gateway, path, self._json_headers, body, timeout, timeout, False, timeout, True)
 
     @property
     def has_one_gateway(self) -> bool:
@@ -328,6 +337,8 @@ class Session:
     def _record(self, attempts: "Attempts", index: int, outcome: Response | Disconnected, problem: Document) -> None:
         if isinstance(outcome, Disconnected):
             attempts.record_disconnection(index, outcome, self.runtime.now())
+            if self.fails_fast and not outcome.was_sent:
+                attempts.give_up(index)
             return
         error = self._error_of(outcome.status, problem)
         if isinstance(error, Refused):
@@ -335,6 +346,8 @@ class Session:
             advice = " (this client has no token: pass token=)" if outcome.status == 401 and not has_token else ""
             error.args = (f"{attempts.what}: {error}{advice}",)
         attempts.record_problem(index, outcome, error, self.runtime.now())
+        if self.fails_fast and outcome.status == 503 and not is_problem(problem) and attempts.count >= PROXY_REFUSALS_MAX:
+            attempts.give_up(index)
 
     def outlast(self, what: str, attempt: Callable[[], Plan[T]], until: float = float("inf")) -> Plan[T]:
         """Repeats a plan through an outage. A client that has never reached a gateway fails instead: its addresses may be wrong."""
@@ -363,10 +376,10 @@ class Attempts:
         # When each gateway may be asked again, in the order in which they are tried.
         self._ready_at = {(first + step) % len(gateways): float("-inf") for step in range(len(gateways))}
         self._reasons: dict[int, str] = {}
-        self._untrusted: set[int] = set()
+        self._given_up: set[int] = set()
         self._problem: Mapping[str, object] = {}
         self._retry_after = 0.0
-        self._count = 0
+        self.count = 0
         self._unknown_responses = 0
         self._may_have_applied = False
         self._is_retry = False
@@ -381,7 +394,7 @@ class Attempts:
         index = min(self._ready_at, key=self._ready_at.__getitem__)
         start = max(now, self._ready_at[index])
         could_apply_twice = self._may_have_applied and self._request.idempotency_key is False
-        if could_apply_twice or (self._count and start >= self.deadline):
+        if could_apply_twice or (self.count and start >= self.deadline):
             raise self._failure()
         return index, start - now
 
@@ -389,8 +402,11 @@ class Attempts:
         self._may_have_applied |= failure.was_sent
         self._postpone(index, str(failure), now)
         if failure.is_untrusted:
-            self._untrusted.add(index)
-        if len(self._untrusted) == len(self._gateways):
+            self.give_up(index)
+
+    def give_up(self, index: int) -> None:
+        self._given_up.add(index)
+        if len(self._given_up) == len(self._gateways):
             raise self._failure()
 
     def record_problem(self, index: int, response: Response, error: StormoError, now: float) -> None:
@@ -420,8 +436,8 @@ class Attempts:
 
     def _postpone(self, index: int, reason: str, earliest: float) -> None:
         self._reasons[index] = reason
-        self._ready_at[index] = earliest + pause(self._count // len(self._gateways))
-        self._count += 1
+        self._ready_at[index] = earliest + pause(self.count // len(self._gateways))
+        self.count += 1
 
     @property
     def _is_unknown(self) -> bool:

@@ -56,6 +56,9 @@ class _Shell:
     def batchers(self) -> dict[object, Any]:
         return self._batchers
 
+    def pool_for(self, send: Send) -> Pool:
+        return self._pools.serving(send)
+
     def make_signal(self) -> threading.Event:
         return threading.Event()
 

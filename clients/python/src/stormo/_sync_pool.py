@@ -23,18 +23,25 @@ class Connection:
         self._socket = connected
         self._reader = ResponseReader()
         self._timeout = self._expires_at = 0.0
-        self.used_at = 0.0
+        self.used_at = time.monotonic()
 
     def exchange(self, request: bytes, silence: float, deadline: float, may_stream: bool) -> Response:
-        reader, rest = self._reader, memoryview(request)
-        reader.expect(may_stream)
         try:
-            while rest:
-                self._limit_wait(silence, deadline)
-                rest = rest[self._socket.send(rest[: _network.CHUNK_BYTES]) :]
+            self.write(request, silence, deadline, may_stream)
         except (ConnectionError, ssl.SSLError):
             # A gateway may refuse a large body and close before it has read all of it. Its response says why.
             pass
+        return self.await_response(silence, deadline)
+
+    def write(self, request: bytes, silence: float, deadline: float, may_stream: bool = False) -> None:
+        rest = memoryview(request)
+        self._reader.expect(may_stream)
+        while rest:
+            self._limit_wait(silence, deadline)
+            rest = rest[self._socket.send(rest[: _network.CHUNK_BYTES]) :]
+
+    def await_response(self, silence: float, deadline: float) -> Response:
+        reader = self._reader
         while not (reader.is_complete or reader.is_stream):
             self._limit_wait(silence, deadline)
             reader.feed(self._socket.recv(_network.CHUNK_BYTES))
@@ -118,6 +125,25 @@ class Pool:
         finally:
             if not stream:
                 self.release(connection)
+
+    def acquire(self, send: Send) -> tuple[Connection, bytes]:
+        """Returns a connection, which stays busy until `release`, and the bytes to write to it. Raises OSError."""
+        try:
+            self._permits.get_nowait()
+        except queue.Empty:
+            raise ConnectionError("all connections are busy") from None
+        try:
+            connection = self._reuse() or self._open(send, time.monotonic() + send.time_left)
+        except BaseException:
+            self.release(None)
+            raise
+        self._busy.add(connection)
+        return connection, self._peer.endpoint.frame(send)
+
+    def return_unused(self, connection: Connection) -> None:
+        self._busy.discard(connection)
+        self._idle.append(connection)
+        self.release(None)
 
     def release(self, connection: Connection | None) -> None:
         if connection:

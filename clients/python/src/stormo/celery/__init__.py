@@ -1,6 +1,4 @@
-"""Celery's broker and result backend. Importing this module registers the URL schemes `stormo` and `stormos` (TLS).
-
-import stormo.celery
+"""Celery's broker and result backend. Installing the package, or importing this module, registers `stormo://` and `stormos://`.
 
 url = "stormo://:TOKEN@127.0.0.1:8080"
 app = Celery("tasks", broker=url, backend=url)

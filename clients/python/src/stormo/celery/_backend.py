@@ -1,27 +1,29 @@
 """Celery's result backend: results are keys that expire, and a transaction starts a chord's body."""
 
 import math
+import time
 from collections.abc import Callable, Collection, Iterable, Iterator
-from contextlib import suppress
-from functools import cached_property
+from contextlib import contextmanager, suppress
+from contextvars import ContextVar
+from functools import cached_property, partial
 from typing import Any, TypeAlias
 
-from .. import Client, Conflict, Put
+from .. import Client, Conflict, Entry, OutcomeUnknown, Put
 from ._address import Address, parse_urls
 from ._chords import Chord
 from ._libraries import ChordError, EncodeError, GroupResult, KeyValueStoreBackend, ResultTimeout, allow_join_result, states
-from ._polling import polls
-from ._requests import OUTAGES, SHORT_TIMEOUT, client_of, is_in_task, log, persist
+from ._parts import TTL_MAX, VALUE_BYTES_MAX, Parts
+from ._polling import ChangeReader, rounds
+from ._requests import OUTAGES, SHORT_TIMEOUT, TIMEOUT, client_of, is_in_task, log, persist
 from ._sending import diverted
 
 Meta: TypeAlias = dict[str, Any]
 
-# A value of this size also fits into a chord's transaction.
-RESULT_BYTES_MAX = 1_000_000
-# All durations are seconds.
-TTL_MAX = 3653 * 86_400
-# A chord's keys last at least as long as its members can wait in a queue.
+# A chord's keys last at least this many seconds, for which its members can wait in a queue.
 CHORD_TTL_MIN = 7 * 86_400
+
+_NO_STATE: tuple[str, str | None, bytes] = ("", None, b"")
+_read_ahead: ContextVar[tuple[object, dict[str, bytes | None]] | None] = ContextVar("read_ahead", default=None)
 
 
 class Backend(KeyValueStoreBackend):  # type: ignore[misc, unused-ignore]
@@ -35,6 +37,8 @@ class Backend(KeyValueStoreBackend):  # type: ignore[misc, unused-ignore]
         self.task_keyprefix = self._address.key("results/")
         self.group_keyprefix = self._address.key("groups/")
         self.chord_keyprefix = self._address.key("chords/")
+        # The key, version and value of the last state other than a success that this backend has stored.
+        self._last_state = _NO_STATE
         super().__init__(app=app, url=url, **options)
 
     def __reduce__(self, args: tuple[Any, ...] = (), kwargs: dict[str, Any] | None = None) -> Any:
@@ -50,6 +54,10 @@ class Backend(KeyValueStoreBackend):  # type: ignore[misc, unused-ignore]
     def _client(self) -> Client:
         return client_of(self._address)
 
+    @cached_property
+    def _parts(self) -> Parts:
+        return Parts(self._address, self._client)
+
     @property
     def _ttl(self) -> int | None:
         return min(max(1, math.ceil(self.expires)), TTL_MAX) if self.expires else None
@@ -57,21 +65,52 @@ class Backend(KeyValueStoreBackend):  # type: ignore[misc, unused-ignore]
     # Keys
 
     def get(self, key: str) -> bytes | None:
-        entry = persist(lambda: self._client.get(key))
-        return entry.data if entry else None
+        if (known := _read_ahead.get()) and known[0] is self and key in known[1]:
+            return known[1][key]
+        return self._value(persist(lambda: self._client.get(key)))
 
-    def mget(self, keys: list[str]) -> dict[str, bytes]:
-        return {key: entry.data for key, entry in persist(lambda: self._client.get_many(keys)).items()}
+    def mget(self, keys: list[str]) -> list[bytes | None]:
+        entries = persist(lambda: self._client.get_many(keys))
+        return [self._value(entries.get(key)) for key in keys]
+
+    @contextmanager
+    def having_read(self, task_ids: list[str]) -> Iterator[None]:
+        """Serves this thread's reads of these results from one request."""
+        keys = [self.get_key_for_task(task_id) for task_id in task_ids]
+        token = _read_ahead.set((self, dict(zip(keys, self.mget(keys), strict=True))))
+        try:
+            yield
+        finally:
+            _read_ahead.reset(token)
 
     def set(self, key: str, value: str | bytes) -> None:
-        self._write(Put(key, _checked(value), ttl=self._ttl))
+        self._write(Put(key, self._stored(value, self._ttl), ttl=self._ttl))
 
     def delete(self, key: str) -> None:
-        persist(lambda: self._client.delete(key))
+        if entry := persist(lambda: self._client.get(key)):
+            self._parts.delete(entry.data)
+            persist(lambda: self._client.delete(key))
+
+    def _value(self, entry: Entry | None) -> bytes | None:
+        while entry and (value := self._parts.load(entry.data)) is None:
+            # A later state may have replaced the value, and deleted its parts.
+            later = persist(partial(self._client.get, entry.key))
+            entry = later if later and later.version != entry.version else None
+        return value if entry else None
+
+    def _stored(self, value: str | bytes, ttl: float | None) -> bytes:
+        """Returns the value, or a reference to its parts."""
+        data = value.encode() if isinstance(value, str) else value
+        if len(data) > VALUE_BYTES_MAX:
+            raise EncodeError(f"the result has {len(data):,} bytes, and Stormo stores at most {VALUE_BYTES_MAX:,}")
+        with self._parts.storing(data, ttl) as stored:
+            return stored
 
     def _write(self, put: Put | None) -> None:
         if put:
             persist(lambda: self._client.put(put.key, put.value, ttl=put.ttl))
+            if self._last_state[0] == put.key:
+                self._parts.delete(self._last_state[2])
 
     # Results
 
@@ -86,7 +125,7 @@ class Backend(KeyValueStoreBackend):  # type: ignore[misc, unused-ignore]
     def _result_write(self, task_id: str, result: Any, state: str, traceback: Any, request: Any) -> Put:
         def encode(result: Any, traceback: Any, request: Any) -> bytes:
             meta = self._get_result_meta(result=result, state=state, traceback=traceback, request=request)
-            return _checked(self.encode({**meta, "task_id": str(task_id)}))
+            return self._stored(self.encode({**meta, "task_id": str(task_id)}), self._ttl)
 
         try:
             value = encode(result, traceback, request)
@@ -98,16 +137,29 @@ class Backend(KeyValueStoreBackend):  # type: ignore[misc, unused-ignore]
         return Put(self.get_key_for_task(task_id), value, ttl=self._ttl)
 
     def _write_unless_successful(self, put: Put) -> None:
-        """Keeps a late report of another run, or of a revocation, from hiding a success."""
+        """Keeps a late report of another run, or of a revocation, from hiding a success. The first attempt needs no read."""
+        assert isinstance(put.value, bytes)
+        _, version, replaced = last if (last := self._last_state)[0] == put.key else _NO_STATE
+        deadline = time.monotonic() + TIMEOUT
         while True:
-            entry = self._client.get(put.key)
-            if entry and (entry.data == put.value or self.decode(entry.data)["status"] == states.SUCCESS):
-                return
-            with suppress(Conflict):
-                self._client.put(
-                    put.key, put.value, ttl=put.ttl, if_version=entry.version if entry else None, if_absent=not entry
+            # The read settles an unknown outcome, which saves the writes of an idempotency key.
+            with suppress(Conflict, *([OutcomeUnknown] if time.monotonic() < deadline else [])):
+                version = self._client.put(
+                    put.key, put.value, ttl=put.ttl, if_version=version, if_absent=not version, idempotency_key=False
                 )
+                break
+            if not (entry := self._client.get(put.key)):
+                version = None
+                continue
+            version = entry.version
+            if entry.data == put.value:
+                break
+            if (value := self._value(entry)) and self.decode(value)["status"] == states.SUCCESS:
+                self._parts.delete(put.value)
                 return
+            replaced = entry.data
+        self._parts.delete(replaced)
+        self._last_state = (put.key, version, put.value)
 
     def wait_for_pending(self, result: Any, callback: Any = None, propagate: bool = True, **options: Any) -> Any:
         self._ensure_not_eager()
@@ -134,19 +186,20 @@ class Backend(KeyValueStoreBackend):  # type: ignore[misc, unused-ignore]
         for key, task_id in list(pending.items()):
             if (cached := self._cache.get(task_id)) and cached["status"] in READY_STATES:
                 yield pending.pop(key), cached
-        client, versions = client_of(self._address, SHORT_TIMEOUT), dict[str, str]()
-        for count, _ in enumerate(polls(timeout, interval, on_interval), 1):
+        if not pending:
+            return
+        reader, versions = ChangeReader(client_of(self._address, SHORT_TIMEOUT)), dict[str, str]()
+        for count, wait in enumerate(rounds(timeout, interval, on_interval), 1):
             try:
-                entries = client.get_many(pending)
+                entries = reader.read({key: versions.get(key) for key in pending}, 0 if max_iterations == 1 else wait)
+                values = {key: self._value(entry) for key, entry in entries.items() if versions.get(key) != entry.version}
             except OUTAGES as error:
                 if max_iterations:
                     raise
                 log.warning("The read of results waits for the cluster: %s", error)
                 continue
-            for key, entry in entries.items():
-                if versions.get(key) == entry.version:
-                    continue
-                versions[key], meta = entry.version, self.decode_result(entry.data)
+            versions = {key: entry.version for key, entry in entries.items()}
+            for key, meta in ((key, self.decode_result(value)) for key, value in values.items() if value):
                 if on_message:
                     on_message(meta)
                 if meta["status"] in READY_STATES:
@@ -166,9 +219,8 @@ class Backend(KeyValueStoreBackend):  # type: ignore[misc, unused-ignore]
             self._chord(group_id).reset_if_done()
         if type(members) in (list, tuple) and any(isinstance(member, GroupResult) for member in members):
             header = self.app.GroupResult(*header_result_args)
-            self._write(
-                Put(self.get_key_for_group(header.id), _checked(self.encode({"result": header.as_tuple()})), ttl=self._chord_ttl)
-            )
+            shape = self._stored(self.encode({"result": header.as_tuple()}), self._chord_ttl)
+            self._write(Put(self.get_key_for_group(header.id), shape, ttl=self._chord_ttl))
 
     def set_chord_size(self, group_id: str, chord_size: int) -> None:
         self._chord(group_id).set_size(chord_size)
@@ -197,7 +249,7 @@ class Backend(KeyValueStoreBackend):  # type: ignore[misc, unused-ignore]
         return min(max(math.ceil(wanted), self._ttl or 0, CHORD_TTL_MIN), TTL_MAX) if wanted else None
 
     def _chord(self, group_id: str) -> Chord:
-        return Chord(self._client, self.get_key_for_chord(group_id), self._chord_ttl)
+        return Chord(self._client, self._parts, self.get_key_for_chord(group_id), self._chord_ttl)
 
     def _join(self, request: Any, state: str, result: Any, stored: Put | None) -> None:
         """Reports a member's outcome, and starts or fails the body after the last. `stored` is the member's unwritten result."""
@@ -211,9 +263,8 @@ class Backend(KeyValueStoreBackend):  # type: ignore[misc, unused-ignore]
     def _outcome(self, request: Any, state: str, result: Any, is_stored: bool) -> bytes:
         def encode(value: Any) -> bytes:
             index = getattr(request, "group_index", None)
-            return _checked(
-                self.encode({"index": index, "status": state, "result": self.encode_result(value, state), "stored": is_stored})
-            )
+            outcome = {"index": index, "status": state, "result": self.encode_result(value, state), "stored": is_stored}
+            return self._stored(self.encode(outcome), self._chord_ttl)
 
         try:
             return encode(result)
@@ -259,10 +310,3 @@ class Backend(KeyValueStoreBackend):  # type: ignore[misc, unused-ignore]
             raise ChordError(reason) from cause
         except ChordError as error:
             self.chord_error_from_stack(self.app.signature(request.chord), error)
-
-
-def _checked(value: str | bytes) -> bytes:
-    data = value.encode() if isinstance(value, str) else value
-    if len(data) > RESULT_BYTES_MAX:
-        raise EncodeError(f"the result has {len(data):,} bytes, and Stormo stores at most {RESULT_BYTES_MAX:,}")
-    return data

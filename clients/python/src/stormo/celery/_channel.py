@@ -1,21 +1,32 @@
 """kombu's channel: AMQP's exchanges, queues and acknowledgements in terms of Stormo's queues and topics."""
 
 import os
+import re
 import uuid
-from collections.abc import Callable, Iterable
+from collections.abc import Callable
 from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Any
 
 from .. import Message, OutcomeUnknown
-from . import _envelopes
-from ._broadcasts import Subscription, log_of
+from . import _envelopes, _revocations
+from ._broadcasts import Subscription, is_event_exchange, log_of
 from ._consumer import Consumer
 from ._envelopes import Envelope
-from ._libraries import OperationalError, to_rabbitmq_queue_arguments, virtual
+from ._events import buffer_of
+from ._libraries import OperationalError, RPCBackend, current_app, to_rabbitmq_queue_arguments, virtual
 from ._requests import log
-from ._sending import send
-from ._topology import Routes, Topology
+from ._sending import Sender
+from ._topology import Topology, match
+
+# Celery names a caller's queue of results by a UUID of version 3 or 5.
+_REPLY_QUEUE = re.compile(r"[0-9a-f]{8}-[0-9a-f]{4}-[35][0-9a-f]{3}-[0-9a-f]{4}-[0-9a-f]{12}")
+
+
+def _is_reply(message: Envelope, queue: str) -> bool:
+    if "task" in message["headers"] or not message["properties"].get("correlation_id") or not _REPLY_QUEUE.fullmatch(queue):
+        return False
+    return isinstance(current_app.backend, RPCBackend)
 
 
 @dataclass
@@ -24,6 +35,8 @@ class TemporaryQueue:
 
     is_durable: bool
     max_priority: int
+    # The seconds without a user after which it ends with its messages.
+    expires: float | None
     subscriptions: dict[str, Subscription] = field(default_factory=dict)
 
     def subscribes_to(self, exchange: dict[str, Any]) -> bool:
@@ -43,6 +56,7 @@ class Channel(virtual.Channel):  # type: ignore[misc, unused-ignore]
         self._topology: Topology = connection.topology
         self._temporary: dict[str, TemporaryQueue] = connection.temporary_queues
         self._inbox = connection.inbox
+        self._sender: Sender = connection.sender
         # The callback of each consumed queue, and whether its messages need no acknowledgement.
         self._receivers: dict[str, tuple[Callable[[Any], object], bool]] = {}
         self._consumer: Consumer | None = None
@@ -57,9 +71,13 @@ class Channel(virtual.Channel):  # type: ignore[misc, unused-ignore]
         if not isinstance(max_priority, int) or max_priority < 0:
             raise ValueError(f"the highest priority of the queue {queue} must be a whole number, not {max_priority!r}")
         if options.get("exclusive") or options.get("auto_delete"):
-            self._temporary.setdefault(queue, TemporaryQueue(bool(options.get("durable")), max_priority))
+            expires = ((options.get("arguments") or {}).get("x-expires") or 0) / 1000 or None
+            self._temporary.setdefault(queue, TemporaryQueue(bool(options.get("durable")), max_priority, expires))
+            if _REPLY_QUEUE.fullmatch(queue):
+                self._topology.temporary.keep(queue, expires)
         else:
             self._topology.queue(queue, max_priority)
+            self._topology.temporary.make_lasting(queue)
 
     def _has_queue(self, queue: str, **_: Any) -> bool:
         return queue in self._temporary or self._topology.has_queue(queue)
@@ -92,8 +110,10 @@ class Channel(virtual.Channel):  # type: ignore[misc, unused-ignore]
             if exchange not in temporary.subscriptions:
                 self._topology.change_routes(exchange, lambda routes: replace(routes, type=kind, is_broadcast=True))
                 temporary.subscriptions[exchange] = Subscription(log_of(self._topology.address, exchange))
-            temporary.subscriptions[exchange].routing_keys.add(routing_key)
+            temporary.subscriptions[exchange].bind(routing_key)
             return
+        if temporary and temporary.expires:
+            self._keep(queue)
         self._topology.queue(queue, temporary.max_priority if temporary else 0)
         binding = {(routing_key or "", queue)}
         self._topology.change_routes(exchange, lambda routes: replace(routes, type=kind, bindings=routes.bindings | binding))
@@ -114,36 +134,38 @@ class Channel(virtual.Channel):  # type: ignore[misc, unused-ignore]
         """The receiver sets the tag."""
         return ""
 
-    def basic_publish(self, message: Envelope, exchange: str, routing_key: str, **_: Any) -> None:
+    def basic_publish(self, message: Envelope, exchange: str, routing_key: str, **options: Any) -> None:
         self._inplace_augment_message(message, exchange, routing_key)
+        sender = self._sender
+        if timeout := options.get("timeout") or options.get("confirm_timeout"):
+            sender = replace(sender, timeout=timeout, inquiry_timeout=timeout)
         try:
             if exchange:
-                self._route(message, exchange, routing_key or "")
-            else:
-                send(self._topology, routing_key, message)
+                self._route(message, exchange, routing_key or "", sender)
+                return
+            # A reply of the backend rpc:// must not bring back its ended caller's queue for good.
+            if _is_reply(message, routing_key):
+                self._topology.temporary.keep(routing_key, current_app.backend.expires)
+            sender.send(routing_key, message)
         except OutcomeUnknown as error:
             # kombu would repeat the publish after a connection error, and the task could run twice.
             raise OperationalError(str(error)) from error
 
-    def _route(self, message: Envelope, exchange: str, routing_key: str) -> None:
-        def lookup(routes: Routes) -> tuple[list[str], bool]:
-            return self._match(routes.type, routes.bindings, routing_key), routes.is_broadcast
-
-        queues, is_broadcast = lookup(self._topology.routes(exchange))
-        if not queues and not is_broadcast:
-            queues, is_broadcast = lookup(self._topology.routes(exchange, age_max=0))
-        for queue in queues:
-            send(self._topology, queue, message)
-        if is_broadcast:
-            log_of(self._topology.address, exchange).append(_envelopes.encode(message))
-        # Events and commands need no listener, but a task would be lost.
+    def _route(self, message: Envelope, exchange: str, routing_key: str, sender: Sender) -> None:
+        address = self._topology.address
+        if is_event_exchange(exchange):
+            buffer_of(address, exchange).add(routing_key, _envelopes.encode(message))
+            return
+        if exchange.endswith(".pidbox") and not exchange.startswith("reply."):
+            _revocations.record(address, self._topology.client, message)
+        routes = self._topology.routes_for(exchange, routing_key)
+        for queue in (queues := routes.queues_for(routing_key)):
+            sender.send(queue, message)
+        if routes.is_broadcast:
+            log_of(address, exchange).append(_envelopes.encode(message))
+        # Commands need no listener, but a task would be lost.
         elif not queues and "task" in message["headers"]:
             raise OperationalError(f"no queue is bound to the exchange {exchange!r} with the routing key {routing_key!r}")
-
-    def _match(self, kind: str, bindings: Iterable[tuple[str, str]], routing_key: str) -> list[str]:
-        rules = self.exchange_types[kind]
-        table = [rules.prepare_bind(queue, "", pattern, None) for pattern, queue in bindings]
-        return sorted(rules.lookup(table, "", routing_key, None))
 
     def basic_qos(self, prefetch_size: int = 0, prefetch_count: int = 0, apply_global: bool = False) -> None:
         self._prefetch_count = prefetch_count
@@ -158,6 +180,7 @@ class Channel(virtual.Channel):  # type: ignore[misc, unused-ignore]
             kind = self.state.exchanges[exchange]["type"]
             subscription.start(self._inbox, partial(self._deliver_broadcast, queue, kind, subscription))
         if not self._subscriptions(queue):
+            self._keep(queue)
             self._started_consumer().add_queue(queue)
 
     def basic_cancel(self, consumer_tag: str) -> None:
@@ -173,6 +196,7 @@ class Channel(virtual.Channel):  # type: ignore[misc, unused-ignore]
     def basic_get(self, queue: str, no_ack: bool = False, **_: Any) -> Any:
         if self._subscriptions(queue):
             raise NotImplementedError(f"the temporary queue {queue} can only be consumed")
+        self._keep(queue)
         while found := self._started_consumer().get(queue):
             if (message := self._open(*found, no_ack)) is not None:
                 return message
@@ -182,7 +206,7 @@ class Channel(virtual.Channel):  # type: ignore[misc, unused-ignore]
         if multiple:
             raise NotImplementedError("Stormo acknowledges messages one by one")
         if self._consumer:
-            self._consumer.settle(delivery_tag, "ack")
+            self._consumer.acknowledge(delivery_tag)
 
     def basic_reject(self, delivery_tag: str, requeue: bool = False) -> None:
         if self._consumer:
@@ -199,9 +223,17 @@ class Channel(virtual.Channel):  # type: ignore[misc, unused-ignore]
         if self._consumer:
             self._consumer.close()
 
+    def holder_of(self, tag: str) -> Consumer | None:
+        """Returns None for a broadcast task, which has no lease."""
+        return self._consumer if self._consumer and self._consumer.holds(tag) else None
+
+    def _keep(self, queue: str) -> None:
+        if temporary := self._temporary.get(queue):
+            self._topology.temporary.keep(queue, temporary.expires)
+
     def _started_consumer(self) -> Consumer:
         if not self._consumer:
-            self._consumer = Consumer(self._topology, self._inbox, self._deliver_task)
+            self._consumer = Consumer(self._topology, self._inbox, self._deliver_task, self._keep)
             self._consumer.set_prefetch_count(self._prefetch_count)
         return self._consumer
 
@@ -221,7 +253,7 @@ class Channel(virtual.Channel):  # type: ignore[misc, unused-ignore]
             self._started_consumer().settle(tag, "reject", str(error))
             return None
         if no_ack:
-            self.basic_ack(tag)
+            self._started_consumer().settle(tag, "ack")
         return message
 
     def _deliver_task(self, queue: str, tag: str, received: Message) -> bool:
@@ -233,7 +265,7 @@ class Channel(virtual.Channel):  # type: ignore[misc, unused-ignore]
     def _deliver_broadcast(self, queue: str, kind: str, subscription: Subscription, data: bytes) -> bool:
         try:
             message = self.Message(_envelopes.decode(data, uuid.uuid4().hex), channel=self)
-            is_bound = self._match(
+            is_bound = match(
                 kind, [(key, queue) for key in subscription.routing_keys], message.delivery_info["routing_key"] or ""
             )
         except (ValueError, TypeError, AttributeError, KeyError) as error:

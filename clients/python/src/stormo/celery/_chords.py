@@ -3,7 +3,8 @@
 from contextlib import suppress
 from functools import partial
 
-from .. import Client, Conflict, Delete, Publish, Put
+from .. import Client, Conflict, Delete, Entry, Publish, Put
+from ._parts import Parts
 from ._requests import OUTAGES, persist, persist_once
 
 # A transaction holds 1 MiB.
@@ -21,14 +22,15 @@ class Chord:
     done: the body has started, or the chord has failed
     """
 
-    def __init__(self, client: Client, prefix: str, ttl: float | None) -> None:
+    def __init__(self, client: Client, parts: Parts, prefix: str, ttl: float | None) -> None:
         self._client = client
+        self._parts = parts
         self._prefix = prefix
         self._ttl = ttl
         self._sent = 0
         self._unsent: Publish | None = None
         self._is_done = False
-        self._read: list[Delete] = []
+        self._read: list[Entry] = []
 
     def reset_if_done(self) -> None:
         if persist(lambda: self._client.get(self._key("done"))):
@@ -54,8 +56,10 @@ class Chord:
         # A member may have added another during the scan.
         if not self._is_due(len(entries)):
             return None
-        self._read = [Delete(entry.key, if_version=entry.version) for entry in entries]
-        return {entry.key.removeprefix(prefix): entry.data for entry in entries}
+        self._read = entries
+        outcomes = {entry.key.removeprefix(prefix): data for entry in entries if (data := self._parts.load(entry.data))}
+        # Parts are gone only if another run has finished the chord.
+        return outcomes if len(outcomes) == len(entries) else None
 
     def send(self, record: Publish) -> None:
         """Holds back the body's latest message, because only `flush` knows that it is the last."""
@@ -76,8 +80,11 @@ class Chord:
         """Ends the chord, and deletes the outcomes that it has read. Those of a later run have other versions."""
         if not self._is_done:
             persist(lambda: self._client.put(self._key("done"), True, ttl=self._ttl))
-        for start in range(0, len(self._read), KEYS_PER_WRITE):
-            persist(partial(self._client.write_many, self._read[start : start + KEYS_PER_WRITE]))
+        deletions = [Delete(entry.key, if_version=entry.version) for entry in self._read]
+        for start in range(0, len(deletions), KEYS_PER_WRITE):
+            persist(partial(self._client.write_many, deletions[start : start + KEYS_PER_WRITE]))
+        for entry in self._read:
+            self._parts.delete(entry.data)
 
     def _publish_unsent(self, writes: list[Put]) -> None:
         """A refusal means that another run of a member has published this message."""

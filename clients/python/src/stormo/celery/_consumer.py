@@ -1,87 +1,61 @@
-"""Receives, extends and settles the messages of a channel's work queues, in threads beside Celery's event loop."""
+"""Receives the messages of a channel's work queues, in threads beside Celery's event loop."""
 
 import threading
 import time
-from collections import defaultdict
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from contextlib import suppress
+from dataclasses import replace
 from functools import partial
-from typing import TypeAlias, TypeVar
+from typing import Any
 
-from .. import Client, Message, NotFound, Refused, StormoError
+from .. import Message, NotFound, StormoError, Unavailable
+from .._http import now
+from .._queues import BATCH_MAX
+from . import _revocations
 from ._inbox import Inbox
-from ._ledger import Ledger, Settlement, Verb
-from ._requests import OUTAGES, SHORT_TIMEOUT, client_of, log
+from ._leases import TICK, leases_of
+from ._ledger import Settlement, Verb
+from ._parts import Parts, is_reference
+from ._requests import OUTAGES, SHORT_TIMEOUT, broker_client, is_stopping, log
 from ._topology import LEASE_DEFAULT, Topology
 
-T = TypeVar("T")
-# Sends the receipts of messages, and returns the stale ones.
-ReceiptRequest: TypeAlias = Callable[[list[Message]], list[Message]]
-
-# The gateway's limits for one request.
-BATCH_MAX = 1000
+# The most messages that a channel holds if its prefetch count sets no limit.
+HELD_DEFAULT_MAX = 1000
+# The gateway's limit for one request.
 QUEUES_PER_RECEIVE = 16
 # All durations are seconds. A closing channel lets its receive end, because the messages of a lost response wait for their lease.
 RECEIVE_WAIT = 2.0
-# A busy channel waits this long for half of its prefetch count to become free, and for further settlements.
+# A busy channel waits this long for half of its prefetch count to become free.
 RECEIVE_LINGER = 0.02
-SETTLE_LINGER = 0.02
 # Celery adds and removes its queues one by one. The receivers that this replaces at once send no request.
 START_DELAY = 0.05
-EXTENSIONS_PER_LEASE = 3
-# How often the channel looks for due extensions and for changed queues.
-TICK = 0.25
-
-
-def _batches(items: list[T]) -> Iterator[list[T]]:
-    return (items[start : start + BATCH_MAX] for start in range(0, len(items), BATCH_MAX))
-
-
-def _request_for(client: Client, verb: Verb, queue: str, reason: str | None) -> ReceiptRequest:
-    match verb:
-        case "ack":
-            return partial(client.ack, queue)
-        case "nack":
-            return partial(client.nack, queue, delay=0)
-        case "release":
-            return partial(client.release, queue)
-        case "reject":
-            return partial(client.reject, queue, reason=reason)
-
-
-def _send_receipts(request: ReceiptRequest, messages: list[Message]) -> list[Message]:
-    """Skips the messages of a deleted queue. Its successor refuses a whole request for one of them, so that request is halved."""
-    try:
-        return request(messages)
-    except Refused as error:
-        if error.code not in ("queue_not_found", "topic_deleted", "invalid_receipt"):
-            raise
-        if error.code != "invalid_receipt" or not (half := len(messages) // 2):
-            return []
-    return _send_receipts(request, messages[:half]) + _send_receipts(request, messages[half:])
 
 
 class Consumer:
-    """`deliver` gets a Celery queue's name, a tag and a message, in the draining thread. Any thread may settle."""
+    """`deliver` gets a Celery queue's name, a tag and a message, in the draining thread. `keep` gets each consumed queue regularly.
 
-    def __init__(self, topology: Topology, inbox: Inbox, deliver: Callable[[str, str, Message], bool]) -> None:
+    Any thread may settle.
+    """
+
+    def __init__(self, topology: Topology, inbox: Inbox, deliver: Callable[[str, str, Message], bool], keep: Callable[[str], None]) -> None:
+        # Only a connection error makes a worker drop its reserved tasks. A channel without any waits through an outage.
+        self.serves_worker = False
         self._topology = topology
-        self._client = topology.client
+        self._client = broker_client(topology.address)
         self._inbox = inbox
-        self._deliver = deliver
-        self._ledger = Ledger()
-        lock = threading.Lock()
-        self._room_changed, self._settled = threading.Condition(lock), threading.Condition(lock)
+        self._deliver, self._keep = deliver, keep
+        self._leases = leases_of(topology.address)
+        self._ledger, self._room_changed = self._leases.ledger, self._leases.room_changed
+        self._capacity = HELD_DEFAULT_MAX
         self._closed = threading.Event()
+        self._is_disconnected = False
+        # The early acknowledgements of the event loop's present turn, by queue.
+        self._unwritten: dict[str, list[Settlement]] = {}
         # The levels of each consumed queue, as the present receivers know them.
         self._queues: dict[str, tuple[str, ...]] = {}
-        # Also the queues that are no longer consumed, whose tasks may still run.
-        self._ack_waits: dict[str, float] = {}
         self._receivers: list[threading.Thread] = []
         self._receivers_stop = threading.Event()
-        self._extended_at = time.monotonic()
-        inbox.repeat("settlement of tasks", self._settle_batch, self._closed)
-        inbox.repeat("extension of leases", self._extend_if_due, self._closed)
+        self._ack_waits: dict[str, float] = {}
         inbox.repeat("review of queues", self._review_queues, self._closed)
 
     @property
@@ -89,9 +63,13 @@ class Consumer:
         """One receive serves several queues, so all get the shortest ack wait among them."""
         return min(self._ack_waits.copy().values(), default=LEASE_DEFAULT)
 
+    @property
+    def _room(self) -> int:
+        return self._ledger.room(self, self._capacity)
+
     def set_prefetch_count(self, count: int) -> None:
         with self._room_changed:
-            self._ledger.prefetch_count = count
+            self._capacity = count or HELD_DEFAULT_MAX
             self._room_changed.notify_all()
 
     def add_queue(self, name: str) -> None:
@@ -107,42 +85,85 @@ class Consumer:
             self._restart_receivers()
 
     def get(self, name: str) -> tuple[str, Message] | None:
-        queue = self._topology.queue(name)
-        self._ack_waits[name] = queue.lease
-        for message in self._client.receive(queue.levels[::-1], ack_wait=self._lease):
+        queue, began = self._topology.queue(name), now()
+        try:
+            messages = self._client.receive(queue.levels[::-1], ack_wait=queue.lease)
+        except NotFound:
+            self._topology.recreate_queue(name)
+            return None
+        for tag, message in self._admit(messages, queue.lease, began):
             with self._room_changed:
-                if (tag := self._ledger.admit(message)) and self._ledger.deliver(tag):
+                if self._ledger.deliver(tag, self):
                     return tag, message
         return None
 
-    def settle(self, tag: str, verb: Verb, reason: str | None = None) -> None:
-        with self._settled:
+    def holds(self, tag: str) -> bool:
+        return self._ledger.find(tag, self) is not None
+
+    def may_start(self, tag: str, acks_early: bool) -> bool:
+        """Returns False, and disconnects, if another worker could start the task too."""
+        try:
+            if acks_early and not self._is_disconnected:
+                self._leases.early_acks.connect()
+            if not self._ledger.may_start(tag, self, now()):
+                raise Unavailable("the lease of a reserved task is in doubt")
+        except StormoError as error:
+            self.disconnect(error)
+        return not self._is_disconnected
+
+    def start(self, tag: str, is_running: Callable[[], bool]) -> None:
+        with self._room_changed:
+            self._ledger.start(tag, self, is_running)
+
+    def acknowledge(self, tag: str, loop: Any = None) -> None:
+        """Only the acknowledgement of a task that has run may wait. Given an event loop, those of one turn share a request."""
+        held = self._ledger.find(tag, self)
+        if not (settlement := self.settle(tag, "ack")) or not held or held.is_running:
+            return
+        if not loop:
+            self._write_acks({settlement.message.queue: [settlement]})
+            return
+        if not self._unwritten:
+            loop.call_soon(self._write_acks, self._unwritten)
+        self._unwritten.setdefault(settlement.message.queue, []).append(settlement)
+
+    def _write_acks(self, settlements: dict[str, list[Settlement]]) -> None:
+        while settlements:
+            try:
+                self._leases.early_acks.write(*settlements.popitem())
+            except StormoError as error:
+                self.disconnect(error)
+
+    def settle(self, tag: str, verb: Verb, reason: str | None = None) -> Settlement | None:
+        with self._room_changed:
             if not self._ledger.has_settlements:
-                self._settled.notify()
-            self._ledger.settle(tag, verb, reason)
-            if self._ledger.room == 1 or self._is_half_free():
+                self._leases.settled.notify()
+            settlement = self._ledger.settle(tag, self, verb, reason)
+            if self._room == 1 or self._is_half_free():
                 self._room_changed.notify_all()
+        return settlement
+
+    def disconnect(self, error: StormoError) -> None:
+        if self.serves_worker and not self._is_disconnected:
+            self._is_disconnected = True
+            self._receivers_stop.set()
+            if not self._closed.is_set():
+                self._inbox.fail(error)
 
     def close(self) -> None:
-        """Sends the last settlements, and returns the other messages to their queues."""
-        with self._settled:
+        """Returns the messages to their queues, except the running tasks of a worker that goes on."""
+        with self._room_changed:
             self._closed.set()
             self._queues.clear()
             self._restart_receivers()
-            self._settled.notify()
+            self._ledger.close(self, now(), keeps_running=not is_stopping())
+            self._leases.settled.notify()
+        if self._is_disconnected:
+            return
         deadline = time.monotonic() + RECEIVE_WAIT + SHORT_TIMEOUT
-        self._return_all()
         for receiver in self._receivers:
             receiver.join(max(0, deadline - time.monotonic()))
-        self._return_all()
-
-    def _return_all(self) -> None:
-        with self._settled:
-            self._ledger.return_all()
-        try:
-            self._send_settlements(client_of(self._topology.address, SHORT_TIMEOUT))
-        except StormoError as error:
-            log.warning("Unsettled tasks will be delivered again when their lease ends: %s", error)
+        self._leases.flush()
 
     def _restart_receivers(self) -> None:
         """Starts one thread for each group of queues that fits into a receive. The earlier threads end after their request."""
@@ -161,84 +182,72 @@ class Consumer:
             )
 
     def _is_half_free(self) -> bool:
-        return self._ledger.room * 2 >= self._ledger.capacity
+        return self._room * 2 >= self._capacity
 
     def _receive(self, group: dict[str, tuple[str, ...]], stop: threading.Event) -> None:
         with self._room_changed:
-            self._room_changed.wait_for(lambda: self._ledger.room or stop.is_set())
+            self._room_changed.wait_for(lambda: self._room or stop.is_set())
             self._room_changed.wait_for(lambda: self._is_half_free() or stop.is_set(), RECEIVE_LINGER)
-            room = min(self._ledger.room, BATCH_MAX)
+            room = min(self._room, BATCH_MAX)
         if stop.is_set() or not room:
             return
         names = {level: name for name, levels in group.items() for level in reversed(levels)}
+        lease, began = self._lease, now()
         try:
-            messages = self._client.receive(list(names), limit=room, wait=RECEIVE_WAIT, ack_wait=self._lease)
+            messages = self._client.receive(list(names), limit=room, wait=RECEIVE_WAIT, ack_wait=lease)
         except NotFound:
             for name in group:
                 self._topology.recreate_queue(name)
             stop.wait(TICK)
             return
+        except OUTAGES as error:
+            self.disconnect(error)
+            raise
         if not messages:
             return
         # A receive prefers its first queue, so the one that was served goes last.
         name = names[messages[0].queue]
         group[name] = group.pop(name)
-        with self._settled:
-            tags = [(self._ledger.admit(message), message) for message in messages]
-            if name not in self._queues:
-                for tag, _ in tags:
-                    self._ledger.settle(tag or "", "release")
-                self._settled.notify()
-        self._inbox.post([partial(self._hand_over, name, tag, message) for tag, message in tags if tag])
+        # The response may have waited while the process stood still.
+        admitted = self._admit(messages, lease, min(now(), began + RECEIVE_WAIT))
+        if name in self._queues:
+            self._inbox.post([partial(self._hand_over, name, tag, message) for tag, message in admitted])
+        else:
+            self._release(admitted)
+
+    def _admit(self, messages: list[Message], lease: float, since: float) -> list[tuple[str, Message]]:
+        """Returns the messages to deliver, each with its whole content."""
+        with self._room_changed:
+            admitted = [(tag, message) for message in messages if (tag := self._ledger.admit(message, self, lease, since))]
+        try:
+            whole = [(tag, found) for tag, message in admitted if (found := self._with_parts(tag, message))]
+            _revocations.recall(self._topology.address, [message.data for _, message in whole])
+        except BaseException:
+            self._release(admitted)
+            raise
+        return whole
+
+    def _with_parts(self, tag: str, message: Message) -> Message | None:
+        if not is_reference(message.data):
+            return message
+        if (data := Parts(self._topology.address, self._topology.client).load(message.data)) is not None:
+            return replace(message, data=data)
+        log.error("The message %s of %s becomes a dead letter, because its parts are gone", message.id, message.queue)
+        self.settle(tag, "reject", "the parts of this large message are gone")
+        return None
+
+    def _release(self, admitted: list[tuple[str, Message]]) -> None:
+        for tag, _ in admitted:
+            self.settle(tag, "release")
 
     def _hand_over(self, name: str, tag: str, message: Message) -> bool:
-        with self._settled:
-            if not self._ledger.deliver(tag):
+        with self._room_changed:
+            if not self._ledger.deliver(tag, self):
                 return False
         if name in self._queues:
             return self._deliver(name, tag, message)
         self.settle(tag, "release")
         return False
-
-    def _settle_batch(self) -> None:
-        with self._settled:
-            self._settled.wait_for(lambda: self._ledger.has_settlements or self._closed.is_set())
-        if not self._closed.wait(SETTLE_LINGER):
-            self._send_settlements(self._client)
-
-    def _send_settlements(self, client: Client) -> None:
-        groups: dict[tuple[Verb, str, str | None], list[Settlement]] = defaultdict(list)
-        with self._settled:
-            for settlement in self._ledger.settlements():
-                groups[settlement.verb, settlement.message.queue, settlement.reason].append(settlement)
-        for (verb, queue, reason), group in groups.items():
-            for batch in _batches(group):
-                _send_receipts(_request_for(client, verb, queue, reason), [settlement.message for settlement in batch])
-                with self._settled:
-                    was_full = not self._ledger.room
-                    self._ledger.confirm(batch)
-                    if was_full:
-                        self._room_changed.notify_all()
-
-    def _extend_if_due(self) -> None:
-        if self._closed.wait(min(TICK, self._lease / EXTENSIONS_PER_LEASE)):
-            return
-        if (now := time.monotonic()) - self._extended_at < self._lease / EXTENSIONS_PER_LEASE:
-            return
-        groups: dict[str, list[Message]] = defaultdict(list)
-        with self._settled:
-            for message in self._ledger.held():
-                groups[message.queue].append(message)
-        for queue, group in groups.items():
-            for batch in _batches(group):
-                self._report_lost(_send_receipts(partial(self._client.extend, queue, ack_wait=self._lease), batch))
-        self._extended_at = now
-
-    def _report_lost(self, stale: list[Message]) -> None:
-        with self._settled:
-            held = {message.receipt for message in self._ledger.held()}
-        if lost := [message for message in stale if message.receipt in held]:
-            log.warning("The lease of %d tasks of %s has ended, so another worker may run them too", len(lost), lost[0].queue)
 
     def _review_queues(self) -> None:
         """Follows the queues' levels and ack waits."""
@@ -249,6 +258,7 @@ class Consumer:
         for name in names:
             # The receivers report an outage.
             with suppress(*OUTAGES):
+                self._keep(name)
                 self._topology.refresh_queue(name)
             queue = self._topology.queue(name)
             self._ack_waits[name] = queue.lease

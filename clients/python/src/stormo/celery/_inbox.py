@@ -8,8 +8,8 @@ from collections.abc import Callable
 from contextlib import suppress
 from typing import Any, TypeAlias
 
-from .. import Conflict, NotFound, StormoError
-from ._requests import OUTAGES, RETRY_PAUSE, log
+from .. import StormoError
+from ._requests import repeat
 
 # Returns whether it has delivered a message.
 Step: TypeAlias = Callable[[], bool]
@@ -43,22 +43,23 @@ class Inbox:
     def repeat(self, name: str, step: Callable[[], object], stop: threading.Event, delay: float = 0) -> threading.Thread:
         """Repeats a step in a new thread, also through outages. The draining thread raises any other error."""
 
-        def run() -> None:
-            stop.wait(delay)
-            while not stop.is_set():
-                try:
-                    step()
-                # A queue that is being deleted and created again is missing, or in conflict, for a moment.
-                except (*OUTAGES, NotFound, Conflict) as error:
-                    log.warning("The %s waits for the cluster: %s", name, error)
-                    stop.wait(RETRY_PAUSE)
-                except Exception as error:  # noqa: BLE001 (the draining thread raises it)
-                    self._post_failure(name, error)
-                    return
+        def fail(error: Exception) -> None:
+            stop.set()
+            failure = StormoError(f"the {name} has failed: {error}")
+            failure.__cause__ = error
+            self.fail(failure)
 
-        thread = threading.Thread(target=run, name=f"stormo {name}", daemon=True)
-        thread.start()
-        return thread
+        return repeat(name, step, stop, fail, delay)
+
+    def fail(self, error: Exception) -> None:
+        """The draining thread raises the error before it delivers anything else."""
+
+        def step() -> bool:
+            raise error
+
+        with self._posted:
+            self._steps.appendleft(step)
+        self.post([])
 
     def attach(self, loop: Any) -> None:
         self.detach()
@@ -78,12 +79,6 @@ class Inbox:
             loop.remove(reader)
             reader.close()
             writer.close()
-
-    def _post_failure(self, name: str, error: Exception) -> None:
-        def fail() -> bool:
-            raise StormoError(f"the {name} has failed: {error}") from error
-
-        self.post([fail])
 
     def _wake_loop(self) -> None:
         if self._attachment:

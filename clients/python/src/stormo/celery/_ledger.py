@@ -1,17 +1,23 @@
-"""Decides what becomes of the messages that a channel has received. It does no I/O, and its owner locks it."""
+"""Decides what becomes of the messages that a process has received. It does no I/O, and its owner locks it."""
 
-from collections.abc import Iterable
+import math
+from collections import Counter
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass
-from typing import Literal, TypeAlias
+from typing import Generic, Literal, TypeAlias, TypeVar
 
 from .. import Message
 
 Verb: TypeAlias = Literal["ack", "nack", "release", "reject"]
+Owner = TypeVar("Owner")
 
-# The most messages that a channel holds if its prefetch count sets no limit.
-HELD_DEFAULT_MAX = 1000
-# A channel receives nothing while this many settlements wait for the cluster.
+# A process receives nothing while this many settlements wait for the cluster.
 SETTLEMENTS_MAX = 4096
+# A lease is in doubt after this share of its time.
+SAFE_SHARE = 0.9
+EXTENSIONS_PER_LEASE = 3
+# The seconds in which Celery must settle an ended task of a closed channel. It never settles one that it has cancelled.
+SETTLE_GRACE = 3.0
 
 
 @dataclass(frozen=True, eq=False)
@@ -21,66 +27,131 @@ class Settlement:
     reason: str | None = None
 
 
+@dataclass(eq=False)
+class Held(Generic[Owner]):
+    message: Message
+    owner: Owner
+    lease: float
+    # When the present lease began at the earliest.
+    renewed_at: float
+    is_delivered: bool = False
+    # Whether the cluster has refused the receipt.
+    is_lost: bool = False
+    # Set once the task has started.
+    is_running: Callable[[], bool] | None = None
+    # Finite once the owner has closed.
+    seen_running_at: float = math.inf
+
+    def is_safe(self, now: float) -> bool:
+        return not self.is_lost and now < self.renewed_at + self.lease * SAFE_SHARE
+
+
 def tag_of(message: Message) -> str:
     """Names a record in all of its deliveries. The time tells apart the records of a queue that was created again."""
     return f"{message.queue}/{message.id}/{message.timestamp.timestamp()}"
 
 
-class Ledger:
-    """A message is held from its arrival until Celery settles it. Its settlement then waits until the cluster confirms it."""
+class Ledger(Generic[Owner]):
+    """A message is held from its arrival until Celery settles it. Its settlement then waits until the cluster confirms it.
+
+    An owner stands for a channel. A running task outlasts it, so that a worker can connect again and still finish the task.
+    """
 
     def __init__(self) -> None:
-        self.prefetch_count = 0
-        self._held: dict[str, Message] = {}
-        self._undelivered: set[str] = set()
+        self._held: dict[str, Held[Owner]] = {}
+        self._counts: Counter[Owner] = Counter()
         self._settlements: dict[str, Settlement] = {}
 
-    @property
-    def capacity(self) -> int:
-        return self.prefetch_count or HELD_DEFAULT_MAX
+    def room(self, owner: Owner, capacity: int) -> int:
+        return 0 if self.is_full else max(0, capacity - self._counts[owner])
 
     @property
-    def room(self) -> int:
-        return 0 if len(self._settlements) >= SETTLEMENTS_MAX else max(0, self.capacity - len(self._held))
+    def is_full(self) -> bool:
+        return len(self._settlements) >= SETTLEMENTS_MAX
 
     @property
     def has_settlements(self) -> bool:
         return bool(self._settlements)
 
-    def held(self) -> list[Message]:
-        return list(self._held.values())
-
     def settlements(self) -> list[Settlement]:
         return list(self._settlements.values())
 
-    def admit(self, message: Message) -> str | None:
+    def owners(self) -> list[Owner]:
+        return list(self._counts)
+
+    def find(self, tag: str, owner: Owner) -> Held[Owner] | None:
+        held = self._held.get(tag)
+        return held if held and held.owner == owner else None
+
+    def admit(self, message: Message, owner: Owner, lease: float, since: float) -> str | None:
         """Returns the tag of a message to deliver. One that returns after an outage only renews its receipt, and runs no second time."""
         tag = tag_of(message)
         earlier = self._settlements.pop(tag, None)
         if earlier and earlier.verb in ("ack", "reject"):
             self._settlements[tag] = Settlement(earlier.verb, message, earlier.reason)
             return None
-        is_new = tag not in self._held
-        self._held[tag] = message
-        if is_new:
-            self._undelivered.add(tag)
-        return tag if is_new else None
+        if held := self._held.get(tag):
+            held.message, held.lease, held.renewed_at, held.is_lost = message, lease, since, False
+            return None
+        self._held[tag] = Held(message, owner, lease, since)
+        self._counts[owner] += 1
+        return tag
 
-    def deliver(self, tag: str) -> bool:
+    def deliver(self, tag: str, owner: Owner) -> bool:
         """Records that Celery gets a message. Returns False if the message was returned meanwhile."""
-        is_waiting = tag in self._undelivered
-        self._undelivered.discard(tag)
-        return is_waiting
+        if not (held := self.find(tag, owner)) or held.is_delivered:
+            return False
+        held.is_delivered = True
+        return True
 
-    def settle(self, tag: str, verb: Verb, reason: str | None = None) -> None:
-        self._undelivered.discard(tag)
-        if message := self._held.pop(tag, None):
-            self._settlements[tag] = Settlement(verb, message, reason)
+    def may_start(self, tag: str, owner: Owner, now: float) -> bool:
+        return bool((held := self.find(tag, owner)) and held.is_safe(now))
 
-    def return_all(self) -> None:
+    def start(self, tag: str, owner: Owner, is_running: Callable[[], bool]) -> None:
+        if held := self.find(tag, owner):
+            held.is_running = is_running
+
+    def settle(self, tag: str, owner: Owner, verb: Verb, reason: str | None = None) -> Settlement | None:
+        if not self.find(tag, owner):
+            return None
+        self._counts[owner] -= 1
+        if not self._counts[owner]:
+            del self._counts[owner]
+        settlement = self._settlements[tag] = Settlement(verb, self._held.pop(tag).message, reason)
+        return settlement
+
+    def close(self, owner: Owner, now: float, keeps_running: bool) -> None:
         """A task that Celery has got may have begun, so its attempt counts and it returns as redelivered."""
-        for tag in list(self._held):
-            self.settle(tag, "release" if tag in self._undelivered else "nack")
+        for tag, held in list(self._held.items()):
+            if held.owner == owner and held.is_running and keeps_running:
+                held.seen_running_at = now
+            else:
+                self.settle(tag, owner, "nack" if held.is_delivered else "release")
+
+    def return_abandoned(self, now: float) -> None:
+        for tag, held in [(tag, held) for tag, held in self._held.items() if held.seen_running_at < math.inf]:
+            if held.is_running and held.is_running():
+                held.seen_running_at = now
+            elif now > held.seen_running_at + SETTLE_GRACE:
+                self.settle(tag, held.owner, "nack")
+
+    def owners_in_doubt(self, now: float) -> set[Owner]:
+        """Returns those that have reserved a task which another worker may have by now."""
+        return {held.owner for held in self._held.values() if not held.is_running and not held.is_safe(now)}
+
+    def due_extensions(self, now: float) -> list[Held[Owner]]:
+        """All leases are extended when one is due, so that they share requests."""
+        valid = [held for held in self._held.values() if not held.is_lost]
+        return valid if any(now >= held.renewed_at + held.lease / EXTENSIONS_PER_LEASE for held in valid) else []
+
+    def renew(self, messages: Iterable[Message], stale: Iterable[Message], sent_at: float) -> int:
+        """Records the response to an extension, and returns the number of lost leases."""
+        refused, count = {message.receipt for message in stale}, 0
+        for message in messages:
+            if (held := self._held.get(tag_of(message))) and held.message is message:
+                held.renewed_at, held.is_lost = sent_at, message.receipt in refused
+                count += held.is_lost
+        return count
 
     def confirm(self, settlements: Iterable[Settlement]) -> None:
         for settlement in settlements:

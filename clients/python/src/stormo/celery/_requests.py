@@ -1,15 +1,17 @@
 """The clients of a process, and how long their requests outlast an outage."""
 
 import logging
+import os
 import ssl
+import threading
 import time
 from collections.abc import Callable
 from functools import lru_cache
 from typing import TypeVar
 
-from .. import Client, OutcomeUnknown, Unavailable
+from .. import Client, Conflict, NotFound, OutcomeUnknown, Unavailable
 from ._address import Address
-from ._libraries import current_task
+from ._libraries import current_task, worker_state
 
 T = TypeVar("T")
 log = logging.getLogger("stormo.celery")
@@ -33,6 +35,49 @@ def client_of(address: Address, timeout: float = TIMEOUT) -> Client:
     return Client(address.gateways, token=address.token, ca=ca, timeout=timeout)
 
 
+def broker_client(address: Address, timeout: float = SHORT_TIMEOUT) -> Client:
+    """Its requests fail as soon as no gateway accepts a connection, so that Celery's retry policies decide."""
+    return _failing_fast(address, timeout, os.getpid())
+
+
+@lru_cache(maxsize=CLIENTS_MAX)
+def _failing_fast(address: Address, timeout: float, _pid: int) -> Client:
+    client = client_of.__wrapped__(address, timeout)
+    client._shell.session.fails_fast = True
+    return client
+
+
+def repeat(
+    name: str, step: Callable[[], object], stop: threading.Event, on_error: Callable[[Exception], object], delay: float = 0
+) -> threading.Thread:
+    """Repeats a step in a new thread, also through outages. `on_error` gets any other error."""
+
+    def run() -> None:
+        stop.wait(delay)
+        was_failing = False
+        while not stop.is_set():
+            try:
+                step()
+                was_failing = False
+                continue
+            # A queue that is being deleted and created again is missing, or in conflict, for a moment.
+            except (*OUTAGES, NotFound, Conflict) as error:
+                log.log(logging.DEBUG if was_failing else logging.WARNING, "The %s waits for the cluster: %s", name, error)
+            except Exception as error:  # noqa: BLE001 (`on_error` reports it)
+                on_error(error)
+            was_failing = True
+            stop.wait(RETRY_PAUSE)
+
+    thread = threading.Thread(target=run, name=f"stormo {name}", daemon=True)
+    thread.start()
+    return thread
+
+
+def is_stopping() -> bool:
+    """Celery stores the exit code here, which may be 0."""
+    return any(code is not None and code is not False for code in (worker_state.should_stop, worker_state.should_terminate))
+
+
 def is_in_task() -> bool:
     return bool(current_task) and not current_task.request.called_directly
 
@@ -42,8 +87,11 @@ def persist(request: Callable[[], T]) -> T:
     return persist_once(lambda _: request())
 
 
-def persist_once(write: Callable[[str | None], T]) -> T:
-    """Works like `persist`, and passes `write` the idempotency key of an earlier attempt whose outcome is unknown."""
+def persist_once(write: Callable[[str | None], T], inquiries: int = 0) -> T:
+    """Works like `persist`, and passes `write` the idempotency key of an earlier attempt whose outcome is unknown.
+
+    Outside a task it repeats only such a write, up to `inquiries` times.
+    """
     deadline = time.monotonic() + TASK_PATIENCE
     unknown: OutcomeUnknown | None = None
     while True:
@@ -52,7 +100,8 @@ def persist_once(write: Callable[[str | None], T]) -> T:
         except OUTAGES as error:
             if isinstance(error, OutcomeUnknown):
                 unknown = error
-            if not is_in_task() or time.monotonic() >= deadline:
+            if is_in_task() and time.monotonic() < deadline:
+                log.warning("The task %s waits for the cluster: %s", current_task.request.id, error)
+            elif not unknown or (inquiries := inquiries - 1) < 0:
                 raise unknown or error from None
-            log.warning("The task %s waits for the cluster: %s", current_task.request.id, error)
         time.sleep(RETRY_PAUSE)

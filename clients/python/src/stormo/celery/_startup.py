@@ -1,14 +1,19 @@
 """Makes Celery know Stormo, and stops a worker whose settings cannot work before it takes a task."""
 
+import atexit
+import threading
 from collections.abc import Iterator
 from contextlib import contextmanager
+from functools import partial
 from typing import Any
 
 from .. import Denied, StormoError
+from . import _events, _hooks, _leases
 from ._address import Address, parse_urls
 from ._backend import Backend
 from ._libraries import BACKEND_ALIASES, TRANSPORT_ALIASES, Gossip, Mingle, signals
-from ._requests import OUTAGES, client_of
+from ._requests import OUTAGES, client_of, log, repeat
+from ._sweeper import Sweeper
 from ._transport import TLSTransport, Transport
 
 # The seconds for which a starting worker tries to reach a gateway.
@@ -24,6 +29,24 @@ def register() -> None:
     for step in (Mingle, Gossip):
         step.compatible_transports = {*step.compatible_transports, Transport.driver_type}
     signals.worker_init.connect(_check_worker)
+    signals.worker_ready.connect(_start_sweeper)
+    signals.worker_process_shutdown.connect(_events.flush_all)
+    atexit.register(_events.flush_all)
+    atexit.register(_leases.return_all)
+    _hooks.install()
+
+
+def _start_sweeper(sender: Any, **_: Any) -> None:
+    if not isinstance(transport := sender.connection.transport, Transport):
+        return
+    sweeper, stop = Sweeper(transport.topology), threading.Event()
+    signals.worker_shutdown.connect(lambda **_: stop.set(), sender=sender.controller, weak=False)
+
+    def sweep_later() -> None:
+        if not stop.wait(sweeper.interval):
+            sweeper.sweep()
+
+    repeat("sweep of unused queues", sweep_later, stop, partial(log.error, "Unused queues and parts are not deleted: %r"))
 
 
 def _check_worker(sender: Any, **_: Any) -> None:

@@ -2,15 +2,17 @@
 
 import math
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import lru_cache
 from typing import Any
 
-from .. import NotFound
+from .. import Client, NotFound
 from ._address import Address
-from ._requests import CLIENTS_MAX, client_of, persist
+from ._libraries import virtual
+from ._requests import CLIENTS_MAX, TIMEOUT, broker_client, persist
+from ._temporary import NAMES_MAX, TemporaryQueues
 
 # Each level of priority above 0 is a further queue, and one receive takes 16.
 LEVELS_MAX = 10
@@ -36,6 +38,13 @@ class WorkQueue:
         return self.levels[min(max(priority, 0), self.max_priority) * (len(self.levels) - 1) // self.max_priority]
 
 
+def match(kind: str, bindings: Iterable[tuple[str, str]], routing_key: str) -> list[str]:
+    """Returns the queues whose bindings an exchange of this type finds for a routing key."""
+    rules = virtual.Channel.exchange_types[kind](None)
+    table = [rules.prepare_bind(queue, "", pattern, None) for pattern, queue in bindings]
+    return sorted(rules.lookup(table, "", routing_key, None))
+
+
 @dataclass(frozen=True)
 class Routes:
     """An exchange's bindings, as pairs of a routing key and a work queue. `is_broadcast` says that it has had a subscriber."""
@@ -48,6 +57,9 @@ class Routes:
     def from_stored(value: Any) -> "Routes":
         return Routes(value["type"], frozenset(map(tuple, value["bindings"])), value["broadcast"]) if value else Routes()
 
+    def queues_for(self, routing_key: str) -> list[str]:
+        return match(self.type, self.bindings, routing_key)
+
     def stored(self) -> object:
         return {"type": self.type, "bindings": sorted(self.bindings), "broadcast": self.is_broadcast}
 
@@ -57,14 +69,20 @@ class Topology:
 
     def __init__(self, address: Address) -> None:
         self.address = address
-        self.client = client_of(address)
+        self.temporary = TemporaryQueues(address)
         self._queues: dict[str, WorkQueue] = {}
         self._routes: dict[str, tuple[Routes, float]] = {}
+
+    @property
+    def client(self) -> Client:
+        return broker_client(self.address, TIMEOUT)
 
     def queue(self, name: str, max_priority: int = 0) -> WorkQueue:
         """Returns a queue, and creates what it lacks. Its highest priority only grows, so no level is left without workers."""
         known = self._queues.get(name)
         if not known or known.max_priority < max_priority:
+            if len(self._queues) >= NAMES_MAX:
+                self._queues = {}
             known = self._queues[name] = persist(lambda: self._declare(name, max_priority))
         return known
 
@@ -97,10 +115,21 @@ class Topology:
             self.client.purge_queue(level)
         return count
 
+    def stored_levels(self, name: str) -> list[str]:
+        return [self.address.queue(name, level) for level in range(min(self._stored_priority(name), LEVELS_MAX) + 1)]
+
+    def unbind_everywhere(self, name: str) -> None:
+        def without(routes: Routes) -> Routes:
+            return replace(routes, bindings=frozenset(binding for binding in routes.bindings if binding[1] != name))
+
+        for entry in list(self.client.scan(prefix := self._routes_key(""))):
+            if without(routes := Routes.from_stored(entry.value)) != routes:
+                self.change_routes(entry.key.removeprefix(prefix), without)
+
     def delete_queue(self, name: str) -> None:
-        for level in range(min(self._stored_priority(name), LEVELS_MAX) + 1):
+        for level in self.stored_levels(name):
             with suppress(NotFound):
-                self.client.delete_queue(self.address.queue(name, level))
+                self.client.delete_queue(level)
         self.client.delete(self._priority_key(name))
         self._queues.pop(name, None)
 
@@ -118,6 +147,11 @@ class Topology:
             routes = Routes.from_stored(entry and entry.value)
             self._routes[exchange] = (routes, now)
         return routes
+
+    def routes_for(self, exchange: str, routing_key: str) -> Routes:
+        """Reads the routes again before it lets a message go nowhere."""
+        routes = self.routes(exchange)
+        return routes if routes.is_broadcast or routes.queues_for(routing_key) else self.routes(exchange, age_max=0)
 
     def change_routes(self, exchange: str, change: Callable[[Routes], Routes]) -> None:
         if change(routes := self.routes(exchange, age_max=0)) != routes:

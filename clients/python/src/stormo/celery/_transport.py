@@ -1,19 +1,21 @@
 """kombu's transports for the schemes `stormo` and `stormos`."""
 
 import os
+import threading
 from functools import cached_property
 from typing import Any
 
 from ._address import PORT_DEFAULT, Address, address_of, parse_urls
 from ._channel import Channel, TemporaryQueue
 from ._inbox import Inbox
-from ._libraries import virtual
-from ._requests import OUTAGES, SHORT_TIMEOUT, client_of, persist
+from ._libraries import virtual, worker_state
+from ._requests import OUTAGES, SHORT_TIMEOUT, broker_client, is_in_task, persist
+from ._sending import Sender
 from ._topology import Topology, topology_of
 
 
 class Transport(virtual.Transport):  # type: ignore[misc, unused-ignore]
-    """A connection has no socket of its own. Its threads outlast outages, so Celery never has to reconnect a worker."""
+    """A connection has no socket of its own. `Consumer` decides when a worker must take it for lost."""
 
     Channel = Channel
     scheme = driver_type = driver_name = "stormo"
@@ -46,12 +48,25 @@ class Transport(virtual.Transport):  # type: ignore[misc, unused-ignore]
         return topology_of(self.address)
 
     @property
+    def sender(self) -> Sender:
+        keeps_order = self.client.transport_options.get("keep_order", True)
+        if not isinstance(keeps_order, bool):
+            raise ValueError(f"the transport option keep_order must be True or False, not {keeps_order!r}")  # noqa: TRY004
+        return Sender(self.topology, self.client.connect_timeout or SHORT_TIMEOUT, keeps_order)
+
+    @property
     def default_connection_params(self) -> dict[str, Any]:
         return {"port": self.default_port}
 
     def establish_connection(self) -> Any:
-        client = client_of(self.address, self.client.connect_timeout or SHORT_TIMEOUT)
-        persist(lambda: client.get(self.address.key("probe")))
+        client = broker_client(self.address, self.sender.timeout)
+        try:
+            persist(lambda: client.get(self.address.key("probe")))
+        except OUTAGES:
+            # kombu connects without end to send a reply or a first event, also in the loop of a worker that is to stop.
+            if threading.current_thread() is threading.main_thread() and not is_in_task():
+                worker_state.maybe_shutdown()
+            raise
         return super().establish_connection()
 
     def close_connection(self, connection: Any) -> None:
