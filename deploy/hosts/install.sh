@@ -1,13 +1,14 @@
 #!/bin/bash
 # Installs Stormo on the hosts of an inventory, or brings them up to date, one after the other:
 #
-#     install.sh [--check] [--only HOST] INVENTORY PACKAGE.deb
+#     install.sh [--check] [--only HOST] [--restore BACKUP] INVENTORY PACKAGE.deb
 #
 # Certificates and secrets are made once and kept in INVENTORY.d, beside the inventory: keep that folder safe, and back it up.
 # Running it again changes only what differs, and restarts only what it has changed. --check changes nothing, says what would
 # change, and exits with 1 when that is anything. A new node joins the ring, or replaces a dead one that has its name or has left
 # the inventory. All nodes of a host (nodes=N) join, restart and are replaced together. The hosts need sshd and Debian's tools;
-# this one needs `stormo`, openssl and ssh, whose options can be given as SSH_OPTIONS.
+# this one needs `stormo`, openssl and ssh, whose options can be given as SSH_OPTIONS. Services that the inventory no longer
+# lists are stopped. --restore rebuilds a lost cluster from a backup on this machine, before any service but the nodes starts.
 #
 # shellcheck disable=SC2016  # Scripts for the hosts are in single quotes, so that nothing is expanded here.
 set -euo pipefail
@@ -15,12 +16,13 @@ shopt -s extglob
 
 fail() { echo "install.sh: $*" >&2; exit 64; }
 
-check='' only=''
+check='' only='' backup=''
 while [ $# -gt 0 ]; do
   case $1 in
     --check) check=1; shift ;;
     --only) only=${2:?--only needs the name of a host}; shift 2 ;;
-    --help|-h) sed -n '2,10s/^# \{0,1\}//p' "$0"; exit 0 ;;
+    --restore) backup=${2:?--restore needs the folder of a backup}; shift 2 ;;
+    --help|-h) sed -n '2,11s/^# \{0,1\}//p' "$0"; exit 0 ;;
     -*) fail "unknown option $1; see --help" ;;
     *) break ;;
   esac
@@ -34,8 +36,13 @@ stormo=${STORMO:-$(command -v stormo || true)}
 package=$(realpath -- "$package")
 dpkg-deb --field "$package" Package > /dev/null 2>&1 || fail "$package is no Debian package"
 
+scripts=$(dirname -- "$(realpath -- "$0")")
 # shellcheck source=inventory.sh
-source "$(dirname -- "$(realpath -- "$0")")/inventory.sh"
+source "$scripts/inventory.sh"
+# shellcheck source=restore.sh
+source "$scripts/restore.sh"
+# shellcheck source=unlisted.sh
+source "$scripts/unlisted.sh"
 [ -z "$only" ] || [[ $only != *' '* && " ${names[*]} " == *" $only "* ]] || fail "$inventory has no host called $only"
 
 # What only this cluster knows ------------------------------------------------------------------------------------------
@@ -48,6 +55,7 @@ if [ ${#nodes[@]} -gt ${#nodeHosts[@]} ] && [ ${#nodeHosts[@]} -lt "$replicas" ]
   fail "$inventory: $replicas replicas need as many hosts with nodes, and it has ${#nodeHosts[@]}: add hosts, or add the line" \
     "'set STORMO_NODE_REPLICATION_FACTOR=${#nodeHosts[@]}' (and run 'stormo ring set-replicas ${#nodeHosts[@]}' if the cluster exists)"
 fi
+chooseBackup
 keep=$inventory.d
 umask 077
 temporary=$(mktemp -d)
@@ -59,6 +67,8 @@ if [ -n "$check" ]; then
   keep=$temporary/keep
 fi
 mkdir -p "$keep"
+# The gateways of an earlier installation keep all applications, since programs may use their routes.
+[ -f "$keep/ca/ca.key" ] || [ -f "$keep/founded" ] || touch "$keep/apps-follow-agents"
 [ -f "$keep/secret" ] || openssl rand -hex 32 > "$keep/secret"
 [ -f "$keep/ca/ca.key" ] || "$stormo" cert init --authority-dir "$keep/ca" --name="$cluster" > /dev/null
 certificate() { # NAME HOSTS…: makes it when there is none for these addresses, and renews it in its last month
@@ -140,9 +150,9 @@ survey() {
     cat "$temporary/status.$refusing" >&2
     fail "the cluster refuses what is kept in $inventory.d; when its secret was changed since, write the new one into $inventory.d/secret"
   fi
-  [ -z "$witness" ] || [ ! -s "$founded" ] || isSameCluster "$founded" "$ring" ||
+  [ -z "$witness" ] || [ -n "$backup" ] || [ ! -s "$founded" ] || isSameCluster "$founded" "$ring" ||
     fail "$witness is in another cluster than the one that was installed from $inventory: it has probably lost its data." \
-      "Put the data back, or remove $inventory.d/founded to go on with this cluster"
+      "Put the data back, give --restore BACKUP, or remove $inventory.d/founded to go on with this cluster"
 }
 
 # Reads the status again, and its exit code into $health. Fails when no node of this cluster has answered with a ring.
@@ -237,6 +247,7 @@ gateway:
   name: gateway-$1
   listen: '$any:8080'
 END
+  [ ! -f "$keep/apps-follow-agents" ] || [[ " ${runs[$1]}" != *" gateway "* ]] || echo "  apps: '$(applications)'"
 }
 
 # Lines of the configuration that only a starting process needs: running ones learn the nodes from the cluster.
@@ -382,6 +393,19 @@ awaitGateway() { # NAME
   fail "the gateway on $1 is not ready on port $gatewayPort: see above"
 }
 
+# Adds the first user, and starts what a new cluster has held back.
+openCluster() {
+  if [[ " ${runs[*]}" == *"gateway "* ]] && ! "$stormo" user list "${ask[@]}" -o json | grep '"name"' > /dev/null; then
+    echo
+    echo "Gateways begin to serve with the first user. Its password is shown only now:"
+    "$stormo" user add admin --role admin --generate "${ask[@]}"
+    echo
+  fi
+  [ -n "$isNew" ] || return 0
+  isNew='' restart=''
+  for name in "${first[@]}" "${last[@]}"; do startServices "$name"; done
+}
+
 # The installation ------------------------------------------------------------------------------------------------------
 
 differs='' renewed='' restart='' health=0 isNew='' wasRunning=''
@@ -399,9 +423,10 @@ for name in "${names[@]}"; do
   if hasNodes "$name" && { ! isUp "$name" || [[ $(predecessor "$name") == "$name "* ]]; }; then first+=("$name"); fi
   if ! hasNodes "$name" || isUp "$name"; then last+=("$name"); fi
 done
+[ -z "$backup" ] || beginRestore
 [ -n "$wasRunning$isNew$hasData" ] ||
   fail "the cluster $cluster exists, but no node answers and ${only:-every host} is without data; nothing was changed. Bring a node" \
-    "with its data back, or remove $inventory.d/founded to bootstrap an empty cluster"
+    "with its data back, give --restore BACKUP, or remove $inventory.d/founded to bootstrap an empty cluster"
 
 for name in "${first[@]}"; do
   differs=1
@@ -443,10 +468,10 @@ if [ -z "$check" ]; then
   for name in "${first[@]}" "${last[@]}"; do ! hasNodes "$name" || joinRing "$name"; done
 fi
 
-# Taken out of the inventory, a host goes on running.
+stopUnlistedServices
 while read -r name _; do
   ! isNode "$name" || continue
-  echo "$name has a share of the keys and is not in the inventory: add it, or take it out with 'stormo ring remove $name --wait', and stop it then"
+  echo "$name has a share of the keys and is not in the inventory: add it, or take it out with 'stormo ring remove $name --wait' and run this again"
   [ -z "$check" ] || differs=1
 done < "$ring"
 if [ -n "$check" ]; then
@@ -458,6 +483,8 @@ fi
 survey
 refuseChangedZones
 [ ! -s "$ring" ] || cp "$ring" "$founded"
+# A restored cluster may be unhealthy for lack of its workers, so they start first.
+if [ -n "$backup" ]; then finishRestore; openCluster; fi
 deadline=$((SECONDS + 45))
 until refresh && [ $health = 0 ]; do
   if [ $SECONDS -ge $deadline ]; then
@@ -468,16 +495,7 @@ until refresh && [ $health = 0 ]; do
   sleep 1
 done
 
-if [[ " ${runs[*]}" == *"gateway "* ]] && ! "$stormo" user list "${ask[@]}" -o json | grep '"name"' > /dev/null; then
-  echo
-  echo "Gateways begin to serve with the first user. Its password is shown only now:"
-  "$stormo" user add admin --role admin --generate "${ask[@]}"
-  echo
-fi
-if [ -n "$isNew" ]; then
-  isNew='' restart=''
-  for name in "${first[@]}" "${last[@]}"; do startServices "$name"; done
-fi
+openCluster
 for name in "${first[@]}" "${last[@]}"; do [[ " ${runs[$name]}" != *" gateway "* ]] || awaitGateway "$name"; done
 
 # The status says "ok" of the ring that it sees. It is shown only when every node of the inventory has answered as a member of it.

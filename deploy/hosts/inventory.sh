@@ -99,6 +99,13 @@ nodesOf() { # HOST: its first node is called like it, the others HOST@2, HOST@3 
   seq -f "$1@%g" 2 "${nodeCount[$1]}"
 }
 
+applications() { # prints the applications whose agents run on some host
+  local found=''
+  [[ " ${runs[*]}" != *' '@(dispatcher|drone-sim|order-gen|delivery-webhooks)' '* ]] || found=fleet
+  [[ " ${runs[*]}" != *' '@(ingestor|detector|sensor-sim|mqtt)' '* ]] || found+=${found:+,}energy
+  echo "${found:-none}"
+}
+
 unitOf() { if [[ $1 == *@* ]]; then echo "stormo-node@${1#*@}"; else echo stormo-node; fi; } # NODE
 
 cluster=${cluster:-stormo} nodeHosts=() nodes=()

@@ -60,6 +60,11 @@ package struct ClientSession: Sendable {
         }
         let contents = try files.cluster()
         guard let addresses = seeds ?? up?.seeds ?? (nodes.isEmpty ? nil : nodes) else {
+            if context.namesGateway {
+                throw ConfigurationError.refused(
+                    "the context names only a gateway, and this command needs the nodes: use 'stormo call', as in 'stormo call GET /queues'"
+                )
+            }
             let ofHost = CommandContext.hostFile
             throw ConfigurationError.refused(
                 "no cluster to ask: "

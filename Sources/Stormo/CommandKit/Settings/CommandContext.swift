@@ -56,6 +56,14 @@ package struct CommandContext: Sendable {
         return new
     }
 
+    /// Whether the context or the environment has the `url` of a gateway.
+    var namesGateway: Bool {
+        let settings = try? Self.settings(
+            [CommonSettings.context.definition, CommonSettings.url.definition], catalogue: Self.catalogue, flags: flags,
+            environment: environment, isBesideUp: false)
+        return (try? settings?.optional(CommonSettings.url)) != nil
+    }
+
     private static func level(_ settings: ResolvedSettings) throws(ConfigurationError) -> Logger.Level {
         Logger.Level(rawValue: try settings.value(CommonSettings.logLevel)) ?? .info
     }

@@ -23,10 +23,27 @@ struct CertCommand: ParsableCommand {
 
     /// Where the authority is.
     struct Authority: ParsableArguments {
-        @Option(help: "Directory of the authority. Its ca.key lets everybody who has it into the cluster.")
-        var authorityDir = "stormo-ca"
+        @Option(
+            help: """
+                Directory of the authority. Its ca.key lets everybody who has it into the cluster. Default: stormo-ca, or if that \
+                is missing, the one that install.sh keeps beside the context's certificate.
+                """)
+        var authorityDir: String?
 
-        var directory: AuthorityDirectory { AuthorityDirectory(path: authorityDir) }
+        /// The directory regardless of any context.
+        var named: AuthorityDirectory { AuthorityDirectory(path: authorityDir ?? "stormo-ca") }
+
+        var directory: AuthorityDirectory { directory(for: try? ClientFlags.parse([])) }
+
+        /// `install.sh` keeps the authority in `ca`, and the certificates in `hosts/NAME`.
+        func directory(for flags: ClientFlags?) -> AuthorityDirectory {
+            guard authorityDir == nil, !Files.exists(named.path), let flags,
+                let tls = try? CommandContext(flags).settings.optional(CommonSettings.tls),
+                case let folders = Files.absolute(tls).split(separator: "/").dropLast(), folders.last == "hosts",
+                case let path = "/" + (folders.dropLast() + ["ca"]).joined(separator: "/"), Files.exists(path)
+            else { return named }
+            return AuthorityDirectory(path: path)
+        }
     }
 
     /// How long certificates hold.
@@ -52,7 +69,7 @@ struct CertCommand: ParsableCommand {
         }
 
         func run() throws {
-            let directory = authority.directory
+            let directory = authority.named
             let made = try directory.make(name: name, days: days, nowMs: Int64(SystemClock.wallMs))
             let expires = made.expiryText
             format.print(

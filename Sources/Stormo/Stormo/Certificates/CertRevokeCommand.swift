@@ -62,7 +62,8 @@ struct CertRevokeCommand: AsyncParsableCommand {
 
     /// The certificates that the argument means, the newest last.
     private func named() throws -> [CertificateList.Entry] {
-        let issued = try authority.directory.issued().entries
+        let directory = authority.directory(for: flags)
+        let issued = try directory.issued().entries
         let wanted = CertificateList.Entry(serialNumber: "", name: name).name
         var found = CertificateList()
         found.add(issued.filter { $0.name == wanted })
@@ -76,7 +77,7 @@ struct CertRevokeCommand: AsyncParsableCommand {
         // A short word could be a mistyped name.
         guard let serial = CertificateList.serialNumber(name), serial.count >= 16 else {
             throw ConfigurationError.refused(
-                "the authority in \(authority.authorityDir) lists no certificate of '\(name)': give --authority-dir, the certificate's file, or its serial number from the audit log"
+                "the authority in \(directory.path) lists no certificate of '\(name)': give --authority-dir, the certificate's file, or its serial number from the audit log"
             )
         }
         return [issued.first { $0.serialNumber == serial } ?? CertificateList.Entry(serialNumber: serial)]

@@ -33,6 +33,7 @@ AuthorizedKeysFile /etc/ssh/keys/%u
 PermitRootLogin prohibit-password
 StrictModes no
 UsePAM no
+Subsystem sftp internal-sftp
 END
 # Services end with their host, as they do when one is switched off.
 exec unshare --pid --fork --kill-child --mount-proc /usr/sbin/sshd -D -e
