@@ -172,7 +172,7 @@ restoreFromRsync() {
 restoreFromRestic() {
   local host
   on 4 "$withSettings rm -r recovered; $(manual 'restic restore')"
-  for host in 5 6 7; do on $host 'systemctl stop stormo-node; rm -r /var/lib/stormo'; done
+  for host in 5 6 7; do on $host 'systemctl stop stormo-node; rm -rf /var/lib/stormo /var/lib/stormo-backups/*'; done
   for host in 5 6 7; do on $host 'systemctl restart stormo-node'; done
   await "$STORMO" kv scan
   installs 0 'n5: stops stormo-gateway until' --restore recovered
