@@ -109,8 +109,11 @@ struct BackupManifest: Codable, Sendable, Hashable {
         }
     }
 
+    /// The files of keys: the base, and then each layer.
+    var keyLevels: [[Part]] { [keys] + (layers ?? []) }
+
     /// Every file of it.
-    var parts: [Part] { keys + (layers ?? []).flatMap(\.self) + partitions.flatMap { $0.parts.map(\.part) } }
+    var parts: [Part] { keyLevels.flatMap(\.self) + partitions.flatMap { $0.parts.map(\.part) } }
 
     var partitions: [Partition] { topics.flatMap(\.partitions) }
 

@@ -21,14 +21,26 @@ extension BackupManifest.Part {
 
     /// Reads a file of a log.
     func batches(in folder: String) throws(BackupError) -> [RecordBatch] {
-        let result: Result<[RecordBatch], WireError> = try read(in: folder).withUnsafeBytes { bytes in
-            do throws(WireError) {
-                var reader = ByteReader(bytes)
+        let content = try read(in: folder)
+        do throws(WireError) {
+            return try ByteReader.read(content[...]) { reader throws(WireError) in
                 var batches: [RecordBatch] = []
                 while reader.remaining > 0 { batches.append(try RecordBatch(from: &reader)) }
-                return .success(batches)
-            } catch { return .failure(error) }
+                return batches
+            }
+        } catch { throw .damaged(file: file, found: "\(error)") }
+    }
+}
+
+extension ByteReader {
+    /// Runs `body` with a reader of the bytes, which must not outlast it.
+    static func read<Value>(
+        _ bytes: ArraySlice<UInt8>, _ body: (inout ByteReader) throws(WireError) -> Value
+    ) throws(WireError) -> Value {
+        let result: Result<Value, WireError> = bytes.withUnsafeBytes { bytes in
+            var reader = ByteReader(bytes)
+            do throws(WireError) { return .success(try body(&reader)) } catch { return .failure(error) }
         }
-        do { return try result.get() } catch { throw .damaged(file: file, found: "\(error)") }
+        return try result.get()
     }
 }

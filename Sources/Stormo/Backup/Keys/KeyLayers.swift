@@ -21,7 +21,7 @@ struct KeyLayers {
         self.progress = progress
         parts = KeyParts(writer: writer, progress: progress)
         guard let previous = writer.previous?.entry, Self.takesLayer(previous.manifest) else { return }
-        let old = [previous.manifest.keys] + (previous.manifest.layers ?? [])
+        let old = previous.manifest.keyLevels
         let linked = old.enumerated().map { level, files in
             files.compactMap { writer.keep($0, kind: level == 0 ? "keys" : "layer") }
         }

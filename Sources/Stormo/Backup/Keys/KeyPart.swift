@@ -59,7 +59,7 @@ struct KeyPart {
         private var offset = 0
 
         init(_ file: [UInt8]) throws(WireError) {
-            content = try Self.read(file[...]) { reader throws(WireError) in
+            content = try ByteReader.read(file[...]) { reader throws(WireError) in
                 let count = Int(try reader.integer("length", as: UInt32.self))
                 guard count <= unpackedMax else { throw .overLimit(field: "length", found: count, max: unpackedMax) }
                 let packed = try reader.view("keys", count: reader.remaining)
@@ -69,27 +69,21 @@ struct KeyPart {
 
         /// Returns the next item, and skips those under none of the `prefixes` without copying them.
         mutating func next(under prefixes: [[UInt8]]? = nil) throws(WireError) -> Item? {
-            try Self.read(content[offset...]) { reader throws(WireError) in
+            try ByteReader.read(content[offset...]) { reader throws(WireError) in
                 defer { offset += reader.offset }
                 while reader.remaining > 0 {
                     let key = try reader.view("key", count: Int(try reader.integer("key length", as: UInt16.self)))
                     let expiryMs = try reader.bool("expiry") ? try reader.integer("expiry", as: UInt64.self) : nil
-                    let value = try reader.view("value", count: Int(try reader.integer("value", as: UInt32.self)))
+                    let count = Int(try reader.integer("value", as: UInt32.self))
+                    guard count <= WireLimits.valueBytesMax else {
+                        throw .overLimit(field: "value", found: count, max: WireLimits.valueBytesMax)
+                    }
+                    let value = try reader.view("value", count: count)
                     guard prefixes?.contains(where: { key.starts(with: $0) }) ?? true else { continue }
                     return Item(key: Array(key), value: Array(value), expiryMs: expiryMs)
                 }
                 return nil
             }
-        }
-
-        private static func read<Value>(
-            _ bytes: ArraySlice<UInt8>, _ body: (inout ByteReader) throws(WireError) -> Value
-        ) throws(WireError) -> Value {
-            let result: Result<Value, WireError> = bytes.withUnsafeBytes { bytes in
-                var reader = ByteReader(bytes)
-                do throws(WireError) { return .success(try body(&reader)) } catch { return .failure(error) }
-            }
-            return try result.get()
         }
     }
 }

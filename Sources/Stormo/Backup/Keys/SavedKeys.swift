@@ -29,7 +29,7 @@ final class SavedKeys {
     /// With `prefixes` it returns only the keys under them, but still verifies every file.
     init(in entry: BackupFolder.Entry, under prefixes: [[UInt8]]? = nil) throws(BackupError) {
         (self.entry, self.prefixes) = (entry, prefixes)
-        for (level, parts) in ([entry.manifest.keys] + (entry.manifest.layers ?? [])).enumerated() {
+        for (level, parts) in entry.manifest.keyLevels.enumerated() {
             try advance(Cursor(level: level, parts: parts))
         }
     }
