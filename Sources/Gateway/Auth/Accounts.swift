@@ -314,7 +314,7 @@ package enum AccountError: Error, Sendable, Hashable, CustomStringConvertible {
         case .tooManyGrants(let count):
             "that makes \(count) grants, expected at most \(Grants.countMax): use a prefix, as in write:key:billing/*"
         case .tooManyOverlaps(let name):
-            "'\(name)' has \(Accounts.overlapsMax) old texts that are still valid: wait until one ends, or end them all with an overlap of 0"
+            "'\(name)' has \(Accounts.overlapsMax) old secrets that are still valid: wait until one ends, or end them all with an overlap of 0"
         case .tooLarge:
             "all users, tokens and grants together would exceed \(WireLimits.valueBytesMax) bytes: remove some, or use prefixes"
         case .hasRole(let identity):

@@ -13,6 +13,7 @@ extension Schema {
     private static let shownRights: [Member] = [
         .required("name", .text), .required("role", .words(["client", "operator", "admin", "limited"])),
         .optional("grants", .list(.text), "Present if the role is `limited`."),
+        .required("version", .text, "For `If-Match`. It changes with the rights, the password or the secret."),
     ]
 
     fileprivate static let user = object(shownRights + [.required("password_since", .moment)]).named("User")
@@ -23,7 +24,7 @@ extension Schema {
             .required("expires", .moment.orNull),
             .optional("last_used", .moment, "Up to a minute behind. Absent if no use is recorded."),
             .optional("previous_until", .moment, "When the last overlap of its rotations ends."),
-            .optional("previous_last_used", .moment, "The last use of an old text that is still valid."),
+            .optional("previous_last_used", .moment, "The last use of an old secret that is still valid."),
             .optional("access_key_id", .text),
             .optional("token", .text, "Only in the response that creates or rotates it."),
             .optional("secret_access_key", .text, "Likewise."),
@@ -33,11 +34,11 @@ extension Schema {
     fileprivate static func rights(and more: [Member]) -> Schema {
         closed(
             [
-                .optional("role", .words(["client", "operator", "admin"]), "Send exactly one of `role` and `grants`."),
+                .optional("role", .words(["client", "operator", "admin"]), "Send either `role` or `grants`."),
                 .optional("grants", .list(.text(1...1_024), 0...Grants.countMax)),
             ] + more
         ).relating {
-            $0.has("role") != $0.has("grants")
+            $0.has("role") != $0.has("grants") || ($0.has("password") && !$0.has("role"))
                 ? [] : [FieldError(field: "role", detail: "expected exactly one of role and grants")]
         }
     }
@@ -49,12 +50,16 @@ extension Operation {
     private static let lastAdministrator = Answer.problem(
         .conflict, "last_administrator", "no user or token with the role `admin` would be left")
     private static let accountsFull = Answer.problem(.conflict, "accounts_full", "there is no room for it")
+    private static let accountChanged = Answer.problem(
+        .preconditionFailed, "precondition_failed", "the account has another version")
     private static let unknownToken = Answer.problem(.notFound, "token_not_found", "there is no such token")
 
     static let listUsers = Operation("listUsers", .accounts, "Lists the users.", answers: [.json(.counted(.user))])
 
     static let putUser = Operation(
-        "putUser", .accounts, "Adds a user, or replaces a user's role or grants.", parameters: [accountName],
+        "putUser", .accounts, "Adds a user, or replaces a user's role or grants.",
+        details: "With only a `password`, an existing user keeps the role or grants.",
+        parameters: [accountName, .ifMatch, .ifNoneMatch],
         body: .rights(and: [
             .optional(
                 "password", .text(Accounts.passwordCharactersMin...PasswordHash.passwordBytesMax),
@@ -62,7 +67,7 @@ extension Operation {
         ]).example(#"{"role":"client","password":"correct horse battery"}"#), idempotencyKey: .ignored,
         answers: [
             .json(.user, "the user was changed"), .json(.user, "the user was added", status: .created),
-            lastAdministrator, accountsFull,
+            lastAdministrator, accountsFull, accountChanged,
         ])
 
     static let deleteUser = Operation(
@@ -78,7 +83,8 @@ extension Operation {
 
     static let putToken = Operation(
         "putToken", .accounts, "Creates a token, or replaces a token's role or grants.",
-        details: "If the response to a creation is lost, rotate the token.", parameters: [accountName],
+        details: "If the response to a creation is lost, rotate the token.",
+        parameters: [accountName, .ifMatch, .ifNoneMatch],
         body: .rights(and: [
             .optional(
                 "lifetime_sec", .seconds(msRange: Accounts.lifetimeMsRange), "Only for a new token. Default: for ever."),
@@ -87,17 +93,17 @@ extension Operation {
         answers: [
             .json(.token, "the token was changed"), .json(.token, "the token was created", status: .created),
             .problem(.conflict, "token_exists", "the request has `lifetime_sec` or `sqs`, and the token exists"),
-            lastAdministrator, accountsFull,
+            lastAdministrator, accountsFull, accountChanged,
         ])
 
     static let rotateToken = Operation(
-        "rotateToken", .accounts, "Gives a token a new text and access key, and starts its lifetime again.",
+        "rotateToken", .accounts, "Gives a token a new secret and access key, and starts its lifetime again.",
         details: "Its stream tickets end. Up to \(Accounts.overlapsMax) overlaps run at once, each until its own end; "
             + "an `overlap_sec` of 0 ends them all.", parameters: [accountName],
         body: .closed([
             .optional(
                 "overlap_sec", .seconds(msRange: Accounts.overlapMsRange),
-                "How long the present text and access key stay valid. Default: \(Accounts.overlapMsDefault / 1_000).")
+                "How long the present secret and access key stay valid. Default: \(Accounts.overlapMsDefault / 1_000).")
         ]).example(#"{"overlap_sec":600}"#), idempotencyKey: .ignored,
         answers: [.json(.token), unknownToken, accountsFull])
 

@@ -33,21 +33,30 @@ struct AccountRoutes {
 
     private func putUser(_ call: Call) async throws -> Response {
         let (wanted, password) = (try identity(in: call), try call.fields().given("password")?.text)
+        let (condition, body) = (try WriteCondition(call), try call.fields())
+        let keepsRights = body.given("role") == nil && body.given("grants") == nil
         var hash: PasswordHash?
         if let password {
             do { hash = try await services.passwords.hash(password, of: wanted.name) } catch let error as AccountError {
                 throw Self.problem(error, of: "user")
             }
         }
-        let (user, isNew) = try await change("user") { accounts throws(AccountError) in
+        let outcome = try await change("user") { accounts throws(AccountError) -> Result<(GatewayUser, Bool), Problem> in
             let present = accounts.user(wanted.name)
+            guard condition.holds(for: present?.version) else {
+                return .failure(.preconditionFailed(version: present?.version))
+            }
+            guard let rights = keepsRights ? present?.identity : wanted else {
+                return .failure(.invalidBody([FieldError(field: "role", detail: "a new user needs a role or grants")]))
+            }
             guard let password = hash ?? present?.password else { throw .weakPassword("a new user needs one") }
             let user = GatewayUser(
-                name: wanted.name, role: wanted.role, grants: wanted.grants, password: password,
+                name: wanted.name, role: rights.role, grants: rights.grants, password: password,
                 sinceMs: hash == nil ? present?.sinceMs ?? 0 : present?.nextSinceMs(nowMs: nowMs) ?? nowMs)
             try accounts.put(user)
-            return (user, present == nil)
+            return .success((user, present == nil))
         }
+        let (user, isNew) = try outcome.get()
         return Response.object(status: isNew ? .created : .ok) { $0.members(of: user) }
     }
 
@@ -72,17 +81,22 @@ struct AccountRoutes {
         let lifetimeMs = body.given("lifetime_sec")?.durationMs
         let key = body.given("sqs")?.flag == true ? AccessKey.random() : nil
         if key != nil { try await services.client.require(Accounts.accessKeysFormat) }
-        let (text, token) = try await change("token") { accounts throws(AccountError) in
+        let condition = try WriteCondition(call)
+        let outcome = try await change("token") {
+            accounts throws(AccountError) -> Result<(String?, Accounts.Token?), Problem> in
+            let version = accounts.tokens.first { $0.name == wanted.name }?.version
+            guard condition.holds(for: version) else { return .failure(.preconditionFailed(version: version)) }
             var text: String?
-            if lifetimeMs == nil, key == nil, accounts.tokens.contains(where: { $0.name == wanted.name }) {
+            if lifetimeMs == nil, key == nil, version != nil {
                 try accounts.setRights(ofToken: wanted)
             } else {
                 text = try accounts.addToken(
                     wanted.name, role: wanted.role, grants: wanted.grants, nowMs: nowMs, lifetimeMs: lifetimeMs,
                     accessKey: key)
             }
-            return (text, accounts.tokens.first { $0.name == wanted.name })
+            return .success((text, accounts.tokens.first { $0.name == wanted.name }))
         }
+        let (text, token) = try outcome.get()
         return Response.object(status: text == nil ? .ok : .created) {
             if let token { $0.members(of: token, text: text, nowMs: nowMs) }
         }
@@ -160,6 +174,7 @@ extension JSONWriter {
 
     fileprivate mutating func members(of user: GatewayUser) {
         members(of: user.identity)
+        member("version", user.version)
         member("password_since", Timestamp.rfc3339(milliseconds: user.sinceMs))
     }
 
@@ -168,6 +183,7 @@ extension JSONWriter {
         of token: Accounts.Token, text: String? = nil, uses: TokenUses? = nil, nowMs: UInt64
     ) {
         members(of: token.identity)
+        member("version", token.version)
         member("created", Timestamp.rfc3339(milliseconds: token.createdMs))
         member("expires", token.expiresMs.map { Timestamp.rfc3339(milliseconds: $0) })
         var times = [("last_used", uses?.lastMs(of: token))]

@@ -40,6 +40,18 @@ package enum WriteCondition: Sendable, Hashable {
         }
     }
 
+    /// Whether a resource with this version may be written; nil stands for one that does not exist.
+    func holds(for version: String?) -> Bool {
+        switch self {
+        case .none: true
+        case .absent: version == nil
+        case .present: version != nil
+        case .version(let expected): version == expected
+        case .oneOf(let expected): expected.contains { $0 == version }
+        case .weak: false
+        }
+    }
+
     /// Makes a write under this condition; 412 with the present version when it does not hold.
     package func apply(
         to key: Key, _ gateway: GatewayContext, _ write: (Condition) async throws(Failure) -> WriteAnswer
