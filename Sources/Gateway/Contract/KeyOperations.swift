@@ -136,6 +136,10 @@ extension Operation {
                 .query("prefix", .text(0...WireLimits.keyBytesMax), "Only keys with this prefix."), .limit(limits),
                 .cursor,
                 .query("keys_only", .flag, "Omits the values."),
+                .query(
+                    "delimiters", .text(matching: "^[!-~]{1,\(KeyPage.delimitersMax)}$"),
+                    "Characters such as `/`. A key that has one after the prefix is left out, and `folders` has its beginning up to that character."
+                ),
             ],
             answers: [
                 .json(
@@ -143,7 +147,8 @@ extension Operation {
                         of: .object([
                             .required("key", .text), .optional("value", .any), .optional("value_base64", .base64),
                             .required("version", .version), .optional("expires_at", .moment),
-                        ])))
+                        ]),
+                        [.optional("folders", .list(.text), "With `delimiters`. They count towards `limit`.")]))
             ])
     }
 

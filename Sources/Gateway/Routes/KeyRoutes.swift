@@ -141,29 +141,30 @@ struct KeyRoutes {
         }
         let patterns = try call.identity.readableKeys(under: prefix)
         var next: [UInt8]? = try PageCursor.place(.keys, in: call.query) ?? []
-        var found: [ScanItem] = []
+        var found = try KeyPage(call.query, prefix: prefix, limit: limit)
+        var scannedMin = 0
         var bytes = 0
         let memory = services.context.memory
         var slots = [try await memory.reservePage(for: call)]
         defer { for slot in slots { slot.release() } }
         // Deleted keys take up room in what a scan reads, and none on a page.
-        for scans in 0..<Self.scansMax {
-            guard let after = next, found.count < limit, bytes < Self.pageBytesMax else { break }
+        for _ in 0..<Self.scansMax {
+            guard let after = next, found.room > 0, bytes < Self.pageBytesMax else { break }
             // The page ends early instead of waiting for memory while it holds some.
             if bytes > slots.count * WireLimits.valueBytesMax - WireLimits.valueBytesMax / 2 {
                 guard let slot = memory.pages.acquireIfFree(for: call.identity.name, count: GatewayMemory.pageBytes)
                 else { break }
                 slots.append(slot)
             }
-            let room = limit - found.count
             let page = try await services.client.scan(
-                patterns, after: after, limit: scans == 0 ? room : max(room, Self.scannedMin), keysOnly: keysOnly)
-            let keys = page.items.filter { !$0.key.isSystem }
-            found += keys.prefix(room)
-            for item in keys { if case .value(let value) = item.cell.content { bytes += value.count } }
-            next = keys.count > room ? found.last?.key.bytes : page.resumeAfter
+                patterns, after: after, limit: max(found.room, scannedMin), keysOnly: keysOnly)
+            let folderCount = found.folders.count
+            next = found.add(page)
+            // The next scan may well end in one folder again, of which a single key is enough.
+            scannedMin = found.folders.count > folderCount ? 0 : Self.scannedMin
+            bytes = found.valueBytes
         }
-        let items = found
+        let (items, folders) = (found.items, found.isGrouped ? found.folders : nil)
         let resumeAfter = next
         return Response.object(capacity: 1_024 + bytes + items.count * 256) {
             $0.name("items")
@@ -179,6 +180,7 @@ struct KeyRoutes {
                     }
                 }
             }
+            if let folders { $0.strings("folders", folders.map { Key($0).description }) }
             $0.member("next_cursor", resumeAfter.map { PageCursor.text(.keys, $0) })
         }
     }
