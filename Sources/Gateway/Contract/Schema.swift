@@ -230,11 +230,15 @@ extension Schema {
         case .boolean: writeType("boolean", to: &writer)
         case .whole(let range):
             writeType("integer", to: &writer)
-            guard range != .min ... .max else { return writer.member("format", "int64") }
+            // Without a format, generators of clients choose 32 bits whatever the bounds are.
+            let isNarrow = Int32(exactly: range.lowerBound) != nil && Int32(exactly: range.upperBound) != nil
+            writer.member("format", isNarrow ? "int32" : "int64")
+            guard range != .min ... .max else { break }
             writer.member("minimum", range.lowerBound)
             writer.member("maximum", min(range.upperBound, Self.wholeMax))
         case .number(let bounds):
             writeType("number", to: &writer)
+            writer.member("format", "double")
             if let least = bounds.least { writer.member(bounds.isOpen ? "exclusiveMinimum" : "minimum", least) }
             if let most = bounds.most { writer.member("maximum", most) }
         case .text(let text):
