@@ -49,6 +49,16 @@ def queue_of(name, *jobs, **settings):
     ]
 
 
+def ordered_queue_of(name, *jobs, **settings):
+    """A job's first letter is its key, which is not text for `b` and missing for `-`."""
+    records = [NewRecord(job, key={"b": b"\xff", "-": None}.get(job[0], job[0])) for job in jobs]
+    return [*queue_of(name, ordered=True, **settings), Step("publish_many", name, records)]
+
+
+def values(*jobs):
+    return [{"value": job} for job in jobs]
+
+
 def table(n):
     """Returns the scenarios by title. All names in the cluster begin with `n`."""
     a, b, odd = f"{n}a", f"{n}b", f"{n}/../é +?#%2F"
@@ -118,6 +128,10 @@ def table(n):
             Step("work", n, ack_wait=0.01, raises="RangeError"),
             Step("work", n, limit=1.5, raises="RangeError"),
             Step("consume", n, batch=1001, raises="RangeError"),
+            Step("consume", n, max_per_key=0, raises="RangeError"),
+            Step("receive", n, max_per_key=1001, raises={"name": "RangeError", "message": re.compile("from 1 to 1000")}),
+            Step("work", n, max_per_key=2, raises="TypeError"),
+            *(Step("seek_queue", n, to, raises="RangeError") for to in ("start", "3", -1, 1.5, True, None)),
             Step("use", "first"),
             *queue_of(n, "postpone", max_attempts=1),
             Step("work", n, limit=1),
@@ -250,6 +264,43 @@ def table(n):
             Step("receive", n, wait=30, keep="second"),
             Step("alter_queue", n, paused=True, max_run=math.inf, gives={"paused": True, "max_run_sec": None}),
             Step("reject", n, Kept("second"), "no", gives=[]),
+        ],
+        "a receive takes several messages of a key, and holds the key until all are settled": [
+            *ordered_queue_of(n, "a1", "a2", "b1", "a3", "a4", "b2"),
+            *queue_of(a),
+            Step("receive", n, limit=9, wait=30, keep="single", gives=values("a1", "b1")),
+            Step("release", n, Kept("single"), gives=[]),
+            Step("receive", [a, n], limit=9, max_per_key=3, wait=30, keep="run", gives=values("a1", "a2", "b1", "a3", "b2")),
+            Step("nack", n, [Kept("run", 0)], delay=0, gives=[]),
+            Step("receive", n, limit=9, max_per_key=9, gives=[]),
+            Step("release", n, [Kept("run", 1), Kept("run", 3)], gives=[]),
+            Step("receive", n, limit=9, max_per_key=9, wait=30, gives=values("a1", "a2", "a3", "a4")),
+        ],
+        "a worker's loop releases the later jobs of a key that has failed": [
+            *ordered_queue_of(n, "a1", "a2 retry", "b1 conflict", "- retry", "c1 commit", "a3", "b2", "-", "c2 reject", "c3"),
+            Step("consume", n, batch=10, max_per_key=10, limit=13, gives=[
+                "a1#1", "a2 retry#1", "b1 conflict#1", "- retry#1", "c1 commit#1", "-#1", "c2 reject#1",
+                "a2 retry#2", "b1 conflict#2", "- retry#2", "a3#1", "b2#1", "c3#1",
+            ]),
+            Step("describe_queue", n, gives={**EMPTY, "dead": 1}, soon=True),
+            *ordered_queue_of(a, "a1", "a2 raise", "a3"),
+            Step("consume", a, batch=10, max_per_key=10, raises="TypeError"),
+            Step("consume", a, batch=10, max_per_key=10, limit=2, gives=["a2 raise#2", "a3#1"]),
+        ],
+        "a queue is moved to an end, an offset or a time": [
+            *queue_of(n, "x", "y"),
+            Step("keep_time", "between"),
+            Step("publish", n, "z"),
+            Step("seek_queue", n, "latest", gives=None),
+            Step("receive", n, gives=[]),
+            Step("seek_queue", n, Kept("between")),
+            Step("consume", n, limit=1, gives=["z#1"]),
+            Step("seek_queue", n, 1, partition=0),
+            Step("consume", n, limit=2, gives=["y#1", "z#1"]),
+            Step("seek_queue", n, "earliest"),
+            Step("consume", n, limit=1, gives=["x#1"]),
+            Step("seek_queue", n, 0, partition=1, raises="Refused"),
+            Step("seek_queue", a, 0, raises="NotFound"),
         ],
         "a queue owns its topic, and is purged": [
             Step("create_queue", n, n, owns_topic=True, max_attempts=math.inf),

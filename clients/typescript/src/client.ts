@@ -252,6 +252,11 @@ export class Client implements Pick<Operations, keyof Operations & keyof Client>
     return await traceCall(this, "purgeQueue", queues.purgeQueue, args);
   }
 
+  async seekQueue(...args: Parameters<typeof queues.seekQueue>): ReturnType<typeof queues.seekQueue> {
+    checkOptions("seekQueue", args[2], rules.seekQueue);
+    return await traceCall(this, "seekQueue", queues.seekQueue, args);
+  }
+
   peek<T = Value>(...args: Parameters<typeof queues.peek<T>>): ReturnType<typeof queues.peek<T>> {
     checkIfOptions("peek", args[2], rules.timed);
     return (queues.peek<T>).apply(inCurrentSpan(this), args);

@@ -32,6 +32,7 @@ export class Holdings {
   readonly #session: Session;
   readonly #queues: string[];
   readonly #idle: number;
+  readonly #maxPerKey?: number;
   /** Has the request of a delivery that is being settled. */
   readonly #held = new Map<Delivery, Promise<unknown> | undefined>();
   readonly #stopped = new AbortController();
@@ -47,11 +48,13 @@ export class Holdings {
   #isInterrupted = false;
 
   /** `onCheck` is called whenever a deadline may have passed or moved, and when the worker is to stop. */
-  constructor(session: Session, queues: string[], { ackWait, idle = Infinity, signal }: JobOptions, onCheck: () => void) {
+  constructor(session: Session, queues: string[], options: JobOptions & { maxPerKey?: number }, onCheck: () => void) {
+    const { ackWait, idle = Infinity, maxPerKey, signal } = options;
     this.#session = session;
     this.#queues = queues;
     this.#ackWait = ackWait ?? Infinity;
     this.#idle = idle;
+    this.#maxPerKey = maxPerKey;
     this.#onCheck = () => queueMicrotask(onCheck);
     this.#cleanups.push(onAbort(signal, () => this.stop()), session.onClose(() => this.#interrupt()));
   }
@@ -96,9 +99,10 @@ export class Holdings {
     if (this.#ackWait === Infinity) this.#ackWait = await this.#shortestAckWait();
     const [sentAt, ackWait, [queue]] = [now(), this.#ackWait, this.#queues];
     const acks = done.filter((one) => one.settlement && this.#held.has(one)).map(({ job }) => job.receipt);
+    const options = { limit, wait, ackWait, maxPerKey: this.#maxPerKey, signal: this.#overdue.signal };
     let document: Document;
     try {
-      document = await sendReceive(this.#session, this.#queues, { limit, wait, ackWait, signal: this.#overdue.signal }, acks);
+      document = await sendReceive(this.#session, this.#queues, options, acks);
     } catch (error) {
       if (!(error instanceof Refused) || acks.length === 0) throw error;
       // The receipts may be the cause, as after the queue was created again.

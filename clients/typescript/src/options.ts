@@ -14,6 +14,7 @@ const retryDelay = seconds(0, 7 * DAY);
 const finiteRun = seconds(0.1, 7 * DAY);
 const maxRun = orNull((name, value) => value === Infinity || finiteRun(name, value));
 const maxAttempts = orNull((name, value) => value === Infinity || count(10_000)(name, value));
+const maxPerKey = count(BATCH_MAX);
 const start = oneOf("earliest", "latest");
 
 const backoff = orNull((name, steps) => {
@@ -73,7 +74,8 @@ for (const rules of [publish, record]) Object.defineProperties(rules, { delay: {
 const settings = { ackWait, maxAttempts, backoff, deadLetterTopic: text, maxRun, ...timed };
 export const createQueue = { ...settings, start, ordered: flag, ownsTopic: flag };
 export const alterQueue = { ...settings, paused: flag };
-export const receive = { limit: count(BATCH_MAX), wait: seconds(0, 60), ackWait, signal, ...timed };
+export const seekQueue = { partition: number, ...timed };
+export const receive = { limit: count(BATCH_MAX), wait: seconds(0, 60), ackWait, maxPerKey, signal, ...timed };
 export const retry = { delay: retryDelay };
 export const nack = { delay: orNull(retryDelay), reason: anything, ...timed };
 export const extend = { ackWait, ...timed };
@@ -87,7 +89,7 @@ const jobs = {
   signal,
 };
 export const work = { ...jobs, concurrency: count(BATCH_MAX) };
-export const consume = { ...jobs, batch: count(BATCH_MAX) };
+export const consume = { ...jobs, batch: count(BATCH_MAX), maxPerKey };
 
 export const transactionRecord = { ...delayedRecord, topic: text, versionOf: text };
 export const cancel = { topic: text, id: text };

@@ -1,6 +1,6 @@
 // The single requests of work queues.
 
-import { oneOf } from "./checks.ts";
+import { date, oneOf } from "./checks.ts";
 import { type Document, stringify, type Value } from "./json.ts";
 import type { Abortable, Connected, Session, Timed } from "./session.ts";
 import { recordOf, type TopicRecord } from "./topics.ts";
@@ -55,6 +55,8 @@ export interface ReceiveOptions extends Abortable {
   limit?: number;
   wait?: number;
   ackWait?: number;
+  /** The most messages of one key from an ordered queue, oldest first. If one fails, release the later ones. Default: 1. */
+  maxPerKey?: number;
 }
 
 /** A queue as the gateway describes it. */
@@ -116,7 +118,7 @@ function settingsDocument(settings: QueueSettings): Document {
 
 /**
  * Creates a queue on an existing topic. Throws Conflict if the queue exists and one of the given settings differs.
- * With `ordered`, the records of one key are handed out one at a time.
+ * With `ordered`, the records of one key go to one worker at a time, in order.
  * With `ownsTopic`, the queue creates the topic, which keeps only unsettled messages.
  */
 export async function createQueue(
@@ -153,6 +155,30 @@ export async function deleteQueue(this: Connected, queue: string, options?: Time
 /** Drops all ready, in-flight and delayed messages, and the scheduled ones if the queue owns its topic. */
 export async function purgeQueue(this: Connected, queue: string, options?: Timed): Promise<void> {
   await this.session.limited(options).call("POST", `${pathOf(queue)}/purge`, "keyed");
+}
+
+/**
+ * Moves a queue, or one of its partitions, to either end of its topic, to an offset or to a time. Every record from there on is
+ * delivered afresh, even if it was acknowledged, and no earlier one is.
+ */
+export async function seekQueue(
+  this: Connected,
+  queue: string,
+  to: "earliest" | "latest" | number | Date,
+  options: { partition?: number } & Timed = {},
+): Promise<void> {
+  const body = { ...seekTarget(to), partition: options.partition };
+  await this.session.limited(options).call("POST", `${pathOf(queue)}/seek`, "keyed", { body });
+}
+
+function seekTarget(to: string | number | Date): Document {
+  if (to === "earliest" || to === "latest") return { to };
+  if (typeof to === "number" && Number.isSafeInteger(to) && to >= 0) return { offset: to };
+  if (typeof to !== "object" || !to?.toISOString) {
+    throw new RangeError(`to must be "earliest", "latest", an offset from 0 or a Date, not ${to}`);
+  }
+  date("to", to);
+  return { time: to.toISOString() };
 }
 
 /** Yields the messages in one state without taking them. */
@@ -220,10 +246,12 @@ export async function receive<T = Value>(
 
 /** Also acknowledges the receipts in `acks`. */
 export function sendReceive(session: Session, names: string[], options: ReceiveOptions, acks: string[]): Promise<Document> {
-  const { limit = 1, wait = 0, ackWait, signal } = options;
+  const { limit = 1, wait = 0, ackWait, maxPerKey = 1, signal } = options;
   const [path, several] = names.length > 1 ? ["/receive", names] : [`${pathOf(names[0])}/receive`];
   const ack = acks.length > 0 ? acks : undefined;
-  const body = { queues: several, max: limit, wait_ms: Math.ceil(wait * 1000), ack_wait_sec: ackWait, ack };
+  const body: Document = { queues: several, max: limit, wait_ms: Math.ceil(wait * 1000), ack_wait_sec: ackWait, ack };
+  // Gateways before version 0.6.0 refuse even the default.
+  if (maxPerKey > 1) body.max_per_key = maxPerKey;
   return session.call("POST", path, "read", { body, wait, signal });
 }
 

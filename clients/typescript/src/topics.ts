@@ -123,7 +123,7 @@ function withTrace(record: NewRecord, traceparent: string): NewRecord {
 }
 
 /** Returns the same text for a key's string and for its bytes, and different texts for different keys. */
-function keyIdentity(key: RecordOptions["key"]): string | undefined {
+export function keyIdentity(key: RecordOptions["key"]): string | undefined {
   const decoded = key instanceof Uint8Array ? textOrBytes(key) : key ?? undefined;
   return decoded instanceof Uint8Array ? toBase64(decoded) : decoded && stringify(decoded);
 }

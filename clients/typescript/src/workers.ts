@@ -6,6 +6,7 @@ import { queueNames } from "./queues.ts";
 import type { Connected, Session } from "./session.ts";
 import { Slots } from "./slots.ts";
 import { after, now } from "./time.ts";
+import { keyIdentity } from "./topics.ts";
 import { traceJob } from "./tracing.ts";
 
 /** A promise cannot be killed, so this many handlers beyond `concurrency` may outlive their jobs before the worker gives up. */
@@ -21,6 +22,11 @@ export interface WorkOptions extends JobOptions {
 export interface ConsumeOptions extends JobOptions {
   /** How many messages are received and acknowledged together. Default: 1. */
   batch?: number;
+  /**
+   * The most messages of one key in a batch from an ordered queue. If one of them is not acknowledged, the loop releases the later
+   * ones, which lose no attempt, and continues with the other keys. Default: 1.
+   */
+  maxPerKey?: number;
 }
 
 /** Runs handlers. One job begins per turn of the event loop, so that blocking handlers cannot starve extensions and signals. */
@@ -191,7 +197,7 @@ export async function* consume<T = Value>(
   queue: string,
   options: ConsumeOptions = {},
 ): AsyncGenerator<Job<T>, void> {
-  const { batch = 1, limit = Infinity, timeLimit } = options;
+  const { batch = 1, limit = Infinity, maxPerKey = 1, timeLimit } = options;
   let taken: Delivery[] = [];
   let running: Delivery | undefined;
   // The rest of the batch cannot wait for an overdue job, because the loop may never get to it or be too late.
@@ -211,7 +217,11 @@ export async function* consume<T = Value>(
     for (let remaining = limit; remaining > 0 && !holdings.isStopping;) {
       await holdings.settle(taken.filter((delivery) => !holdings.canCarry(delivery)));
       taken = await holdings.take(Math.min(batch, remaining), taken.filter((delivery) => holdings.canCarry(delivery)));
+      // The later jobs of these keys do not begin, so they are released.
+      const failedKeys = new Set<string>();
       for (const delivery of taken) {
+        const key = maxPerKey > 1 ? keyIdentity(delivery.job.key) : undefined;
+        if (key !== undefined && failedKeys.has(key)) continue;
         // The body may block the event loop, and with it the timer of the extensions.
         if (now() >= delivery.lease.extensionDue) await holdings.extendIfDue();
         if (holdings.isStopping || delivery.isTooLate(now())) break;
@@ -221,6 +231,7 @@ export async function* consume<T = Value>(
         yield delivery.job;
         running = undefined;
         delivery.succeed();
+        if (key !== undefined && !delivery.isDone) failedKeys.add(key);
       }
     }
     await holdings.settle(taken);

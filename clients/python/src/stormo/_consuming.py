@@ -19,18 +19,23 @@ TICK = 0.1
 class _Loop:
     """One loop over a queue."""
 
-    def __init__(self, session: Session, queue: str, ack_wait: float) -> None:
+    def __init__(self, session: Session, queue: str, ack_wait: float, max_per_key: int) -> None:
         self._session = session
         self._now = session.runtime.now
         self._queue = queue
-        self._holder = Holder(session, [queue], ack_wait)
+        self._holder = Holder(session, [queue], ack_wait, max_per_key)
+        self._keeps_order = max_per_key > 1
         # The present batch. The list is replaced and never changed, because the background reads it.
         self._held: list[Job] = []
         self._ended = session.runtime.make_signal()
 
     def emit_jobs(self, batch: int, limit: float, idle: float) -> Source[Job]:
         while limit > 0 and (yield from self._take(int(min(batch, limit)), idle)):
+            # The later jobs of these keys do not begin, so they are released.
+            failed_keys: set[str | bytes] = set()
             for job in self._held:
+                if job.key in failed_keys:
+                    continue
                 # The body may block the event loop, and with it the background.
                 if self._now() >= job._progress.lease.extension_due:
                     yield from self._holder.extend(self._queue, self._held)
@@ -41,6 +46,8 @@ class _Loop:
                 yield Emit(job)
                 # Only the request for the next item gets here, so the loop's body has run to its end.
                 job._progress.end()
+                if self._keeps_order and job.key is not None and not job._progress.is_done:
+                    failed_keys.add(job.key)
             others = [job for job in self._held if limit <= 0 or not self._holder.can_carry(job)]
             yield from self._holder.settle(others, self._session.timeout)
 
@@ -96,6 +103,7 @@ def consume(
     limit: int | None = None,
     idle: float | None = None,
     time_limit: float | None = None,
+    max_per_key: int = 1,
 ) -> Source[Job]:
     """Yields a queue's messages to a `for` loop, and extends their deadlines in the background.
 
@@ -106,10 +114,14 @@ def consume(
     `batch` messages are received and acknowledged together. The loop ends after `limit` messages, or after `idle`
     seconds without one; by default it never ends. A job that runs for `time_limit` seconds fails and its batch goes back to
     the queue, but the body is not interrupted.
+
+    A batch from an ordered queue has up to `max_per_key` messages of one key. If one of them is not acknowledged, the loop
+    releases the later ones, which lose no attempt, and continues with the other keys.
     """
     check_count("batch", batch, BATCH_MAX)
+    check_count("max_per_key", max_per_key, BATCH_MAX)
     check_options(ack_wait, time_limit, limit, idle)
-    loop = _Loop(session, queue, ack_wait or (yield from shortest_ack_wait(session, [queue])))
+    loop = _Loop(session, queue, ack_wait or (yield from shortest_ack_wait(session, [queue])), max_per_key)
     session.runtime.spawn(loop.keep_extending())
     session.runtime.spawn(loop.enforce_limits(time_limit or math.inf))
     jobs = loop.emit_jobs(batch, math.inf if limit is None else limit, math.inf if idle is None else idle)

@@ -38,10 +38,11 @@ def shortest_ack_wait(session: Session, queues: list[str]) -> Plan[float]:
 class Holder:
     """Has no state of its own, so threads may share it."""
 
-    def __init__(self, session: Session, queues: list[str], ack_wait: float) -> None:
+    def __init__(self, session: Session, queues: list[str], ack_wait: float, max_per_key: int = 1) -> None:
         self._session = session
         self._queues = queues
         self._ack_wait = ack_wait
+        self._max_per_key = max_per_key
         self.extension_interval = ack_wait / EXTENSIONS_PER_ACK_WAIT
 
     def can_carry(self, job: Job) -> bool:
@@ -54,7 +55,7 @@ class Holder:
         receipts = [job.receipt for job in done if job._progress.settlement]
         sent_at = now()
         try:
-            document = yield from send_receive(self._session, self._queues, count, wait, self._ack_wait, receipts)
+            document = yield from send_receive(self._session, self._queues, count, wait, self._ack_wait, receipts, self._max_per_key)
         except Refused:
             if not receipts:
                 raise

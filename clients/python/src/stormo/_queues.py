@@ -6,9 +6,10 @@ from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Any, Literal
 
-from ._checks import ACK_WAIT, MAX_RUN, RECEIVE_WAIT, RETRY_DELAY, check_choice, check_count, check_seconds
+from ._checks import ACK_WAIT, MAX_RUN, RECEIVE_WAIT, RETRY_DELAY, check_choice, check_count, check_number, check_seconds
 from ._documents import Document, optional_time, present, segment
 from ._effects import Plan, Source
+from ._schedules import time_text
 from ._session import Request, Safety, Session
 from ._topics import Record, record_fields
 
@@ -104,7 +105,7 @@ def create_queue(
     """Creates a queue on an existing topic. Raises Conflict if the queue exists and differs in `ordered` or a given setting.
 
     By default a worker has 30 s to settle a message, and a message gets 5 attempts with a backoff of 1, 10 and 60 s.
-    With `ordered`, the records of one key are handed out one at a time. An attempt fails after `max_run` seconds.
+    With `ordered`, the records of one key go to one worker at a time, in order. An attempt fails after `max_run` seconds.
     With `owns_topic`, the queue creates the topic, which keeps only unsettled messages, and `max_attempts` may be `math.inf`.
     """
     session = session.limited(timeout)
@@ -130,6 +131,34 @@ def purge_queue(session: Session, queue: str, *, timeout: float | None = None) -
     """Drops all ready, in-flight and delayed messages, and the scheduled ones if the queue owns its topic."""
     session = session.limited(timeout)
     yield from session.call(Request("POST", f"{_path(queue)}/purge", Safety.KEYED))
+
+
+def seek_queue(
+    session: Session,
+    queue: str,
+    to: Literal["earliest", "latest"] | int | datetime,
+    *,
+    partition: int | None = None,
+    timeout: float | None = None,
+) -> Plan[None]:
+    """Moves a queue, or one of its partitions, to either end of its topic, to an offset or to a time.
+
+    Every record from there on is delivered afresh, even if it was acknowledged, and no earlier one is.
+    """
+    session = session.limited(timeout)
+    check_number("partition", partition)
+    body = _seek_target(to) | present(partition=partition)
+    yield from session.call(Request("POST", f"{_path(queue)}/seek", Safety.KEYED, body))
+
+
+def _seek_target(to: object) -> Document:
+    if isinstance(to, datetime):
+        return {"time": time_text("to", to)}
+    if to in ("earliest", "latest"):
+        return {"to": to}
+    if isinstance(to, int) and not isinstance(to, bool) and to >= 0:
+        return {"offset": to}
+    raise ValueError(f'to must be "earliest", "latest", an offset from 0 or a datetime, not {to!r}')
 
 
 def alter_queue(
@@ -211,11 +240,14 @@ def queue_names(queues: str | Sequence[str]) -> list[str]:
 
 
 def send_receive(
-    session: Session, queues: list[str], limit: int, wait: float, ack_wait: float | None, acks: list[str]
+    session: Session, queues: list[str], limit: int, wait: float, ack_wait: float | None, acks: list[str], max_per_key: int
 ) -> Plan[Document]:
     """Also acknowledges the receipts in `acks`. The messages of a lost response come again after their deadline."""
     path, several = ("/receive", queues) if len(queues) > 1 else (f"{_path(queues[0])}/receive", None)
     body = present(queues=several, max=limit, wait_ms=math.ceil(wait * 1000), ack_wait_sec=ack_wait, ack=acks or None)
+    # Gateways before version 0.6.0 refuse even the default.
+    if max_per_key > 1:
+        body["max_per_key"] = max_per_key
     return session.call(Request("POST", path, Safety.READ, body, wait=wait))
 
 
@@ -246,18 +278,21 @@ def receive(
     limit: int = 1,
     wait: float = 0,
     ack_wait: float | None = None,
+    max_per_key: int = 1,
     timeout: float | None = None,
 ) -> Plan[list[Message]]:
     """Takes up to `limit` messages, waiting up to `wait` seconds for the first. The caller extends and settles them.
 
-    Given several queues, it takes from the first that has a message.
+    Given several queues, it takes from the first that has a message. An ordered queue returns up to `max_per_key` messages of
+    one key, oldest first. If one of them fails, release the later ones.
     """
     session = session.limited(timeout)
     names = queue_names(queue)
     check_count("limit", limit, BATCH_MAX)
+    check_count("max_per_key", max_per_key, BATCH_MAX)
     check_seconds("wait", wait, RECEIVE_WAIT)
     check_seconds("ack_wait", ack_wait, ACK_WAIT)
-    document = yield from send_receive(session, names, limit, wait, ack_wait, [])
+    document = yield from send_receive(session, names, limit, wait, ack_wait, [], max_per_key)
     return [Message(**message_fields(item, names[0])) for item in document["messages"]]
 
 

@@ -256,6 +256,7 @@ class Client:
     describe_queue = _call(_queues.describe_queue)
     delete_queue = _call(_queues.delete_queue)
     purge_queue = _call(_queues.purge_queue)
+    seek_queue = _call(_queues.seek_queue)
     alter_queue = _call(_queues.alter_queue)
     peek = _iterator(_queues.peek)
     redrive = _call(_queues.redrive)
