@@ -136,4 +136,5 @@ async def main(kind, url):
         print(json.dumps([count, time.monotonic() - began, time.process_time() - used]), flush=True)
 
 
-asyncio.run(main(*sys.argv[1:]))
+if __name__ == "__main__":
+    asyncio.run(main(*sys.argv[1:]))
