@@ -99,6 +99,7 @@ test("every call that ends by itself obeys its own timeout", async () => {
     read: [n, 0], publishLater: [n, 1], publishManyLater: [n, [{ value: 1, delay: 1 }]], cancelScheduled: [n, n],
     putSchedule: [n, n, 1], schedules: [], createQueue: [n, n], peek: [n, "dead"], redrive: [n, undefined], discard: [n, undefined],
     ack: [n, messages], nack: [n, messages], extend: [n, messages], release: [n, messages], reject: [n, messages, n],
+    seekQueue: [n, 0],
   };
   const endless = ["constructor", "close", "lock", "work", "consume", "follow", "watch", "watchKey", "watchLock", "snapshots"];
   const names = Object.getOwnPropertyNames(stormo.Client.prototype).filter((name) => !endless.includes(name));

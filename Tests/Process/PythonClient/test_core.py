@@ -199,7 +199,7 @@ def test_both_clients_have_the_same_methods():
 def test_every_call_that_ends_by_itself_obeys_its_own_timeout():
     message = stormo.Message(0, 0, None, None, b"", {}, "receipt", 1)
     arguments = {"keys": ["k"], "writes": [stormo.Put("k", 1)], "messages": [message], "state": "dead", "ttl": 1}
-    arguments |= {"records": [stormo.DelayedRecord(1, delay=0)], "cron": "* * * * *"}
+    arguments |= {"records": [stormo.DelayedRecord(1, delay=0)], "cron": "* * * * *", "to": 0}
     modules = [_keys, _locks, _queues, _ranges, _schedules, _streams, _topics, _transactions]
     endless = {"close", "lock", "work", "consume", "follow", "watch", "watch_key", "watch_lock", "snapshots"}
     for name in {name for name in vars(stormo.Client) if not name.startswith("_")} - endless:
