@@ -62,18 +62,19 @@ extension Schema {
     private static let key = Member.optional("key", .text, "Records with the same key stay in order.")
     private static let binaryKey = Member.optional("key_base64", .base64, "A key that is not UTF-8.")
 
-    /// A new record with further members.
-    static func newRecord(with others: [Member]) -> Schema {
-        either([key, binaryKey].flatMap { key in [value, binaryValue].map { newRecord(key, $0, others) } })
+    /// A new record with further members. Each alternative needs a name, or openapi-python-client leaves it out.
+    static func newRecord(prefix: String, with others: [Member]) -> Schema {
+        either([
+            newRecord(key, value, others).named("\(prefix)Record"),
+            newRecord(key, binaryValue, others).named("\(prefix)BinaryRecord"),
+            newRecord(binaryKey, value, others).named("\(prefix)RecordOfBinaryKey"),
+            newRecord(binaryKey, binaryValue, others).named("\(prefix)BinaryRecordOfBinaryKey"),
+        ])
     }
 
-    fileprivate static let newRecord = either([
-        newRecord(key, value).named("NewRecord"), newRecord(key, binaryValue).named("NewBinaryRecord"),
-        newRecord(binaryKey, value).named("NewRecordOfBinaryKey"),
-        newRecord(binaryKey, binaryValue).named("NewBinaryRecordOfBinaryKey"),
-    ])
+    fileprivate static let newRecord: Schema = newRecord(prefix: "New", with: delayMembers)
 
-    private static func newRecord(_ key: Member, _ value: Member, _ others: [Member] = delayMembers) -> Schema {
+    private static func newRecord(_ key: Member, _ value: Member, _ others: [Member]) -> Schema {
         closed(
             others + [
                 key, value, .optional("headers", .map(.text)),

@@ -27,6 +27,7 @@ extension Schema {
     ).named("TransactionWrite")
 
     private static let publish = newRecord(
+        prefix: "Topic",
         with: [
             .required("topic", .text(1...WireLimits.nameBytesMax)),
             .optional("version_of", .keyName, "A written key, whose new version becomes the header `version`."),
