@@ -102,9 +102,9 @@ class Gateway(Process):
 
 
 class Cluster:
-    """Three nodes and two gateways."""
+    """Three nodes and two gateways, with the data of `backup` if that is given."""
 
-    def __init__(self, folder):
+    def __init__(self, folder, backup=None):
         self.folder = folder
         addresses = [f"127.0.0.1:{free_port()}" for _ in range(3)]
         self.seeds = ",".join(addresses)
@@ -112,6 +112,10 @@ class Cluster:
         for index, address in enumerate(addresses):
             flags = ["--listen", address, "--seeds", self.seeds, "--bootstrap-expect", "3", "--data", folder / f"n{index}"]
             self.nodes.append(Process([BINARY, "node", "--name", f"n{index}", *flags], folder / f"n{index}.log"))
+        if backup:
+            status = [BINARY, "status", "--seeds", self.seeds]
+            eventually(lambda: subprocess.run(status, env=ENVIRONMENT, capture_output=True, check=False).returncode == 0)
+            run(BINARY, "backup", "restore", backup, "--seeds", self.seeds)
         self.gateways = [Gateway(self, "--trust-this-host") for _ in range(2)]
         self.urls = [gateway.url for gateway in self.gateways]
 
