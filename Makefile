@@ -119,7 +119,7 @@ PACKAGES := liblz4-dev libsqlite3-dev libssl-dev libjemalloc-dev libmosquitto-de
 TEST_PACKAGES := python3 strace sqlite3 openssl git
 # Tools of the process tests. Debian starts some of them as services, so only `make test-tools` installs them.
 TOOL_PACKAGES := python3-venv curl procps jq xz-utils chromium iproute2 openssh-server tshark prometheus haproxy \
-  prometheus-alertmanager systemd mosquitto mosquitto-clients nftables rsync restic rabbitmq-server nginx-light
+  prometheus-alertmanager systemd mosquitto mosquitto-clients nftables rsync restic rabbitmq-server nginx-light default-jre-headless golang-go
 
 help:
 	@echo "make up      build and run a cluster with its applications on this machine (Ctrl-C stops it); OPTIMISED=1 for full speed"
@@ -295,6 +295,8 @@ PYTHON_PACKAGES := schemathesis==4.32.5 openapi-python-client==0.29.1 httpx==0.2
 PYTHON_PACKAGES += boto3==1.45.10 botocore==1.45.10 awscli==1.46.3 celery==5.7.0 kombu==5.7.0 pycurl==7.49.1
 # Celery's monitor, the client of the result backend that Stormo is compared with, and a pool.
 PYTHON_PACKAGES += flower==2.2.0 redis==8.2.1 gevent==26.9.0
+# OpenAPI Generator, for the Go client. It needs Java.
+PYTHON_PACKAGES += openapi-generator-cli==7.26.0
 QUERY_CLIENT := boto3==1.26.27 botocore==1.29.27 s3transfer==0.6.2 urllib3==1.26.20
 http-clients:
 	.build/python/bin/schemathesis --version > /dev/null 2>&1 || { rm -rf .build/python && python3 -m venv .build/python; }
@@ -338,9 +340,10 @@ bench: $(PROGRAM)
 	@for what in "kv put" "kv get" "kv cas" "topic publish" "topic consume"; do $(BINARY) bench $$what $(ARGS) || exit 1; echo; done
 
 .PHONY: figures
-figures: release
+figures: release $(PROGRAM)
 	$(BUILD) --product stormo-sim
-	Tests/Benchmarks/figures.py $(RELEASE) $(ARGS)
+	$(if $(filter shipped,$(PROGRAM)),ln -sf $(CURDIR)/$(RELEASE)-sim $(SHIPPED)-sim)
+	Tests/Benchmarks/figures.py $(BINARY) $(ARGS)
 
 .PHONY: bench-peers
 bench-peers: $(PROGRAM) http-clients

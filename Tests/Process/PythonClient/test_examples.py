@@ -1,11 +1,13 @@
 """The example programs, and every snippet of the guide."""
 
+import inspect
 import re
 import sys
 
 import kit
 import pytest
 import stormo
+from drivers import camel
 from kit import eventually
 
 EXAMPLES = sorted((kit.PACKAGE / "examples").glob("*.py"))
@@ -13,6 +15,7 @@ GUIDE = kit.PROJECT / "docs/guide"
 # The statuses that the curl commands of each page get, in order.
 STATUSES = {
     "keys.md": "200 200 200 412 200 200 200 200 200 200",
+    "key-changes.md": "",
     "locks.md": "200 409 200 200 200 200",
     "queues.md": "201 201" + " 200" * 13,
     "schedules.md": "201 200 200 204 201 204",
@@ -101,7 +104,24 @@ def snippets(page, language):
 
 
 def test_every_page_of_the_guide_is_run():
-    assert {page.name for page in GUIDE.glob("*.md")} - {"README.md", "swift.md", "sqs.md", "celery.md"} == set(STATUSES)
+    assert {page.name for page in GUIDE.glob("*.md")} - {"README.md", "swift.md", "sqs.md", "celery.md", "go.md"} == set(STATUSES)
+
+
+def listed_methods(page):
+    table = re.search(r"^\| subject \| methods \|\n(\|.*\n)+", (GUIDE / page).read_text(), re.MULTILINE)
+    return sorted(re.findall(r"`(.+?)`", table[0]))
+
+
+def test_the_guides_list_every_method():
+    """test_scenarios.py checks that both packages have the same methods."""
+
+    def call(name):
+        parameters = inspect.signature(getattr(stormo.Client, name)).parameters.values()
+        return f"{name}({', '.join([one.name for one in parameters if one.kind != one.KEYWORD_ONLY][1:])})"
+
+    methods = [name for name in vars(stormo.Client) if not name.startswith("_")]
+    assert listed_methods("python.md") == sorted(map(call, methods))
+    assert listed_methods("typescript.md") == sorted(map(camel, methods))
 
 
 @pytest.fixture(scope="module")
