@@ -35,11 +35,19 @@ struct PageRoutes {
         return depth == 0 ? "." : Array(repeating: "..", count: depth).joined(separator: "/")
     }
 
+    /// Names the kinds of grant that a page's application has, so that scripts can hide the page from accounts without one.
+    private func kindsAttribute(of page: Page) -> String {
+        let routes = services.extensions.first { $0.pages.contains(page) }?.routes ?? []
+        let kinds = Set(routes.compactMap { $0.resources?.subject?.kind.name }).sorted().joined(separator: " ")
+        return kinds.isEmpty ? "" : " data-kinds=\"\(kinds)\""
+    }
+
     /// Fills in the navigation, and makes the file's absolute paths relative.
     private func show(_ name: String, at path: String, _ call: Call) throws(Problem) -> Response {
         let file = services.files.file(name, in: .web).map { file in
             let links = services.pages.map { other in
-                "<a href=\"\(other.path)\"\(other.path == path ? " aria-current=\"page\"" : "")>\(other.title)</a>"
+                let current = other.path == path ? " aria-current=\"page\"" : ""
+                return "<a href=\"\(other.path)\"\(current)\(kindsAttribute(of: other))>\(other.title)</a>"
             }
             var text = String(buffer: file.content).replacing(
                 Self.navigation, with: "<nav aria-label=\"Pages\">\(links.joined())</nav>")

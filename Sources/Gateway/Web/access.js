@@ -1,6 +1,7 @@
 // The access page: users and tokens with their roles or grants, for administrators.
 
-import { act, chip, confirmed, isAdministrator, onSubmit, openForm, requireGrant, segment, startPage } from "./console.js";
+import { act, chip, confirmed, onSubmit, openForm, requireGrant, segment, startPage } from "./console.js";
+import { isAdministrator } from "./rights.js";
 import { byId, el, setText, timeElement } from "./dom.js";
 import { call, get, serverNow } from "./api.js";
 import { PagedTable } from "./paged-table.js";
@@ -54,7 +55,7 @@ function edit(list, account) {
     showGrantsField();
 }
 
-/** The gateway returns a token's text only once. */
+/** The gateway returns a token's secret only once. */
 function reveal({ name, token, access_key_id, secret_access_key }) {
     if (!token) return;
     setText(byId("secret-name"), name);
@@ -62,14 +63,26 @@ function reveal({ name, token, access_key_id, secret_access_key }) {
     byId("secret").showModal();
 }
 
+/** Writes an account only if it is still as the form has shown it. */
+function save({ list, account }, name, body) {
+    const headers = account ? { "If-Match": `"${account.version}"` } : { "If-None-Match": "*" };
+    return call("PUT", `/${list}/${segment(name)}`, { body, headers }).catch((problem) => {
+        if (problem.status !== 412) throw problem;
+        throw new Error(account ? `${name} has changed meanwhile, so nothing was saved. Cancel, and edit it again.` : `${name} exists already.`);
+    });
+}
+
 onSubmit(form, async ({ name, role, grants, password, days }) => {
-    const { list, account } = edited;
-    if (!account && listed[list].some((other) => other.name === name.value)) throw new Error(`${name.value} exists already.`);
-    const body = {
-        ...role.value === "limited" ? { grants: grants.value.split("\n").map((line) => line.trim()).filter(Boolean) } : { role: role.value },
+    const { account } = edited;
+    const isLimited = role.value === "limited";
+    const keepsRights = role.value === account?.role && (!isLimited || grants.value === account.grants.join("\n"));
+    if (keepsRights && !password.value) return form.closest("dialog").close();
+    // A grant may end in a space, so only new lines are trimmed.
+    const lines = grants.value.split("\n").map((line) => account?.grants?.includes(line) ? line : line.trim()).filter(Boolean);
+    const response = await save(edited, name.value, {
+        ...keepsRights ? {} : isLimited ? { grants: lines } : { role: role.value },
         password: password.value || undefined, lifetime_sec: days.value * 86_400 || undefined,
-    };
-    const response = await call("PUT", `/${list}/${segment(name.value)}`, { body });
+    });
     form.closest("dialog").close();
     form.reset();
     reveal(response.body);
@@ -79,7 +92,7 @@ async function perform(list, { action, name }) {
     const path = `/${list}/${segment(name)}`;
     if (action === "Edit") return edit(list, listed[list].find((account) => account.name === name));
     if (action !== "Rotate") return await confirmed(`${action} ${name}? It loses its access at once.`, action) && call("DELETE", path);
-    if (!await confirmed(`Give ${name} a new text? The present one stays valid for an hour.`, action)) return;
+    if (!await confirmed(`Give ${name} a new secret? The present one stays valid for an hour.`, action)) return;
     reveal((await call("POST", `${path}/rotate`, { body: { overlap_sec: 3_600 } })).body);
 }
 

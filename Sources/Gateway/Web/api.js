@@ -1,6 +1,8 @@
 // Calls to the gateway: JSON in and out, problems (RFC 9457) as errors. Scripts keep the session's token in memory only; the
 // browser has it as a cookie too, so that a reload stays signed in.
 
+import { parseWithSources } from "./json-text.js";
+
 /** How long a call may take before it counts as lost, in milliseconds. */
 const CALL_TIMEOUT_MS = 10_000;
 
@@ -66,6 +68,8 @@ class Session extends EventTarget {
     token = null;
     role = null;
     username = null;
+    /** Null for an account whose role decides. */
+    grants = null;
     /** Counts the changes: what was asked before one says nothing about the time after it. */
     changes = 0;
 
@@ -78,16 +82,21 @@ class Session extends EventTarget {
         return this.role === "operator" || this.role === "admin";
     }
 
-    /** Finds out who the browser's cookie belongs to. */
+    /** Finds out who the browser's cookie belongs to, and the account's present rights. */
     async restore() {
         const before = this.changes;
         const { body } = await call("GET", "/session");
-        if (this.changes === before && body.username) this.#become(null, body.role, body.username);
+        if (this.changes !== before || !body.username) return;
+        if (body.username === this.username) [this.role, this.grants] = [body.role, body.grants ?? null];
+        else this.#become(null, body.role, body.username, body.grants);
     }
 
     async signIn(username, password) {
         const { body } = await call("POST", "/login", { body: { username, password } });
-        this.#become(body.token, body.role ?? null, username);
+        const account = await call("GET", "/session", { headers: { Authorization: `Bearer ${body.token}` } });
+        // A poll may have found the new cookie first.
+        if (this.username === username) this.token = body.token;
+        else this.#become(body.token, body.role ?? null, username, account.body.grants);
     }
 
     async signOut() {
@@ -104,10 +113,11 @@ class Session extends EventTarget {
         this.dispatchEvent(new Event("needed"));
     }
 
-    #become(token, role, username) {
+    #become(token, role, username, grants = null) {
         this.changes += 1;
         this.token = token;
         this.role = role;
+        this.grants = grants;
         this.username = username;
         this.dispatchEvent(new Event("change"));
     }
@@ -155,20 +165,8 @@ export async function send(path, options = {}) {
     throw problem;
 }
 
-/** Whether a response has users' values, which are shown but not computed with. */
-const isStored = (path) => /^\/(topics|queues|schedules)\b/.test(path);
-
-/** Keeps the digits of a number that a double would round, such as an id in a job, where the browser can. */
-function keepDigits(name, value, context) {
-    return context?.source?.length > 15 ? keepNumbers(name, value, context) : value;
-}
-
-/** A key's value is written back by its editor, so each number stays as it was written: `10.0` is not `10` to a typed reader. */
-function keepNumbers(_name, value, context) {
-    return typeof value === "number" && context?.source && context.source !== String(value) ? JSON.rawJSON(context.source) : value;
-}
-
-const reviverOf = (path) => /^\/kv\b/.test(path) ? keepNumbers : isStored(path) ? keepDigits : undefined;
+/** Whether a response has users' values, which are shown as they are stored. */
+const isStored = (path) => /^\/(kv|topics|queues|schedules)\b/.test(path);
 
 /** Calls the gateway with JSON, given as `body` or already encoded as `text`, and returns `{ body, etag }`. */
 export async function call(method, path, { body, text = JSON.stringify(body), headers = {}, timeoutMs = CALL_TIMEOUT_MS } = {}) {
@@ -184,7 +182,7 @@ export async function call(method, path, { body, text = JSON.stringify(body), he
     });
     try {
         const json = await response.text();
-        return { body: json === "" ? null : JSON.parse(json, reviverOf(path)), etag: response.headers.get("ETag") };
+        return { body: json === "" ? null : isStored(path) ? parseWithSources(json) : JSON.parse(json), etag: response.headers.get("ETag") };
     } catch {
         throw Problem.unreachable("Its answer broke off or was not JSON.");
     }

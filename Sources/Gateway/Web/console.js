@@ -1,41 +1,18 @@
-// What the console's pages share: the account's rights, the page's address, questions, actions and the search field.
+// What the console's pages share: the page's address, tabs, questions, actions and the search field.
 
 import { byId, el, setData, setText } from "./dom.js";
 import { get, session } from "./api.js";
 import { report, resolved } from "./problems.js";
 import { localTime } from "./format.js";
+import { may } from "./rights.js";
 import { poll } from "./poll.js";
 import { setUpHealth } from "./health.js";
 import { setUpSignIn } from "./signin.js";
+import { showPermittedPages } from "./navigation.js";
 
 const STALE_AFTER_MS = 8_000;
 
-/** The accesses that each verb of a grant permits. `write` also manages a queue. */
-const VERBS = {
-    read: ["view", "read"], write: ["view", "read", "publish", "write"], publish: ["publish"], view: ["view"], manage: ["view", "manage"],
-};
-
-/** The response of `/session`. */
-let account = {};
 let polling = null;
-
-/**
- * Predicts the gateway's decision, so that a page offers nothing that would be refused. Without a name, any grant of the kind counts.
- * With `isPrefix`, so does a grant for a longer name.
- */
-export function may(access, kind, name, { isPrefix = false } = {}) {
-    if (!account.grants) return ["view", "read", "publish"].includes(access) || account.role !== "client";
-    return account.grants.some((grant) => {
-        const [, verb, ofKind, stem, star] = grant.match(/^(\w+):([^:]+):(.*?)(\*?)$/s);
-        const isNamed = name === undefined || isPrefix && stem.startsWith(name) || (star ? name.startsWith(stem) : name === stem);
-        const permits = VERBS[verb]?.includes(access) || verb === "write" && kind === "queue";
-        return permits && [kind, "*"].includes(ofKind) && isNamed;
-    });
-}
-
-export const isAdministrator = () => account.role === "admin";
-/** Whether the views of the whole cluster are open, such as that of consumer groups. */
-export const readsEverything = () => !account.grants || account.grants.includes("read:*:*");
 
 /** Returns `isGranted`, and says in the banner what the account lacks if it is false. */
 export function requireGrant(isGranted, lack) {
@@ -56,6 +33,37 @@ export function query(parameters) {
 export function navigate(address, { replace = false } = {}) {
     history[replace ? "replaceState" : "pushState"](null, "", address);
     refresh();
+}
+
+/** Returns a function that copies `read()` into a field whenever its result has changed, so that a refresh keeps what is being typed. */
+export function fieldOf(field, read) {
+    let last = field.defaultValue;
+    return () => {
+        if (last !== read() && field.value !== read()) field.value = read();
+        last = read();
+    };
+}
+
+/** Shows a tab for each view that is true in `views`, and returns the one that the address names, or else the first. */
+export function chooseTab(views, parameters = {}) {
+    const names = Object.keys(views).filter((name) => views[name]);
+    const chosen = names.find((name) => name === parameter("view")) ?? names[0];
+    byId("tabs").hidden = names.length < 2;
+    for (const tab of byId("tabs").children) {
+        tab.setAttribute("href", query({ ...parameters, view: tab.dataset.view !== names[0] && tab.dataset.view }));
+        tab.ariaCurrent = tab.dataset.view === chosen ? "page" : null;
+    }
+    return chosen;
+}
+
+/** Reads the queue or topic that the address names. If there is none, it returns null and the banner says so. */
+export async function describeChosen(kind) {
+    const name = parameter(kind) ?? "";
+    const mayAsk = /^[\w.-]*[\w-][\w.-]*$/.test(name) && may("view", kind, name);
+    const item = mayAsk ? await unlessMissing(get(`/${kind}s/${segment(name)}`)) : null;
+    if (item || !name) resolved(`the chosen ${kind}`);
+    else report(`the chosen ${kind}`, `The ${kind} ${name} does not exist, or your account has no grant for it.`);
+    return item;
 }
 
 export const refresh = () => polling?.now();
@@ -130,7 +138,7 @@ export function openForm(form) {
 /** Adds the search field to the header unless the page has its own. The key `/` moves the focus there. */
 export function setUpSearchField() {
     if (!document.getElementById("search-field")) {
-        const field = el("input", { id: "search-field", name: "q", type: "search", placeholder: "Find a message", "aria-label": "Search" });
+        const field = el("input", { id: "search-field", name: "q", type: "search", placeholder: "Search", "aria-label": "Search" });
         document.querySelector(".top .state").prepend(el("form", { role: "search", action: "search" }, field));
     }
     addEventListener("keydown", (event) => {
@@ -155,6 +163,7 @@ export function startPage(name, everyMs, load, clear) {
         event.preventDefault();
         navigate(link.href);
         if (link.dataset.reveals) byId(link.dataset.reveals).firstElementChild.scrollIntoView({ block: "center", behavior: "smooth" });
+        else scrollTo(0, 0);
     });
     addEventListener("popstate", refresh);
     // The next user of this browser may have fewer grants.
@@ -167,8 +176,9 @@ export function startPage(name, everyMs, load, clear) {
     setUpHealth();
     setUpSearchField();
     polling = poll(name, everyMs, async () => {
+        await session.restore();
         const { changes } = session;
-        account = await get("/session");
+        showPermittedPages();
         await load();
         if (session.changes !== changes) return clear();
         loadedAt = Date.now();

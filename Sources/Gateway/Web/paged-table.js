@@ -4,11 +4,7 @@ import { el, setText } from "./dom.js";
 import { get } from "./api.js";
 import { refresh } from "./console.js";
 
-const PAGE_ITEMS = 20;
-
-function fetchPage(path, cursor) {
-    return get(`${path}${path.includes("?") ? "&" : "?"}${new URLSearchParams({ limit: PAGE_ITEMS, ...cursor && { cursor } })}`);
-}
+export const PAGE_ITEMS = 20;
 
 export class PagedTable {
     #section;
@@ -23,6 +19,7 @@ export class PagedTable {
     #path = null;
     /** The cursors of the pages up to the shown one. Navigation replaces the array, which outdates the requests in flight. */
     #cursors = [];
+    #shownCursors = null;
     #nextCursor = null;
     /** The markup with which each cell was created. A cell stays while that is the same, and so keeps its focus and selection. */
     #markup = new WeakMap();
@@ -38,23 +35,30 @@ export class PagedTable {
         const turn = (cursors) => {
             this.#cursors = cursors;
             this.#next.disabled = true;
+            if (section.getBoundingClientRect().top < 0) section.scrollIntoView();
             refresh();
         };
         this.#previous.addEventListener("click", () => turn(this.#cursors.slice(0, -1)));
         this.#next.addEventListener("click", () => turn([...this.#cursors, this.#nextCursor]));
     }
 
-    /** Shows the list at `path` and returns the page's items. A null path hides the section. */
-    async load(path) {
+    /** Resolves to `{ items, next_cursor }`. */
+    fetchPage(path, cursor) {
+        return get(`${path}${path.includes("?") ? "&" : "?"}${new URLSearchParams({ limit: PAGE_ITEMS, ...cursor && { cursor } })}`);
+    }
+
+    /** Shows the list at `path`. A null path hides the section. Unless `isLive`, each page is read only once. */
+    async load(path, { isLive = true } = {}) {
         this.#section.hidden = path === null;
         if (path !== this.#path) {
             [this.#path, this.#cursors] = [path, []];
             this.#show([], null, "Loading…");
         }
-        if (path === null) return [];
+        if (path === null || !isLive && this.#cursors === this.#shownCursors) return;
         const cursors = this.#cursors;
-        const page = await fetchPage(path, cursors.at(-1));
-        if (cursors !== this.#cursors) return [];
+        const page = await this.fetchPage(path, cursors.at(-1));
+        if (cursors !== this.#cursors) return;
+        this.#shownCursors = cursors;
         if (page.items.length === 0 && !page.next_cursor && cursors.length > 0) {
             this.#cursors = [];
             return this.load(path);
@@ -64,12 +68,12 @@ export class PagedTable {
             this.#note.hidden = false;
             setText(this.#note, page.skipped.map(({ partition, reason }) => `Skipped partition ${partition}: ${reason}.`).join(" "));
         }
-        return page.items;
     }
 
     /** Shows a whole list that the caller has loaded. Null hides the section. */
     show(items, emptyText = this.#emptyText) {
         this.#section.hidden = items === null;
+        [this.#path, this.#cursors] = [null, []];
         this.#show(items ?? [], null, emptyText);
     }
 

@@ -1,11 +1,11 @@
 // The columns of the tables on the queues page. Links and buttons only carry data; the page listens for their clicks.
 
 import { SUMMARY_CHARACTERS_MAX, content, cut, expandable } from "./values.js";
-import { chip, parameter, query } from "./console.js";
+import { chip, query } from "./console.js";
 import { age, nothing, number, parseTime, utcTime } from "./format.js";
 import { el, timeElement } from "./dom.js";
 import { serverNow } from "./api.js";
-import { wayAddress } from "./way.js";
+import { historyAddress } from "./record-history.js";
 
 /** The ids that a worker's row lists. */
 const HELD_IDS_MAX = 5;
@@ -39,7 +39,7 @@ function reasonOf({ reason }) {
 
 export function queueColumns() {
     const nameOf = ({ name, paused, topic_deleted, lost, unattended }) => [
-        el("a", { href: query({ queue: name }), "aria-current": name === parameter("queue") && "true", data: { reveals: "queue" } }, name),
+        el("a", { href: query({ queue: name }) }, name),
         " ",
         paused ? chip("warn", "paused") : null,
         unattended ? chip("warn", "no worker") : null,
@@ -47,20 +47,33 @@ export function queueColumns() {
         lost > 0 ? chip("bad", `${number(lost)} lost to retention`) : null,
     ];
     return [
-        { title: "Queue", kind: "text", show: nameOf },
+        { title: "Queue", kind: "text name", show: nameOf },
         count("Ready", "ready"),
         { title: "Oldest", kind: "n", show: (queue) => seconds(queue.oldest_ready_age_sec) },
         count("In flight", "in_flight"),
-        count("To retry", "delayed"),
+        count("Delayed", "delayed"),
         { title: "Dead", kind: "n", show: ({ dead_open }) => dead_open > 0 ? chip("bad", number(dead_open)) : number(dead_open) },
-        count("Finished", "settled"),
+        count("Settled", "settled"),
     ];
 }
 
+/** The signs of trouble, the gravest first. */
+const troubles = (queue) => [queue.topic_deleted, queue.ready === null, queue.lost > 0, queue.dead_open > 0, queue.unattended, queue.paused];
+
+export const queueOrders = {
+    trouble: (queue) => troubles(queue).reduce((rank, isPresent) => 2 * rank + (isPresent ? 1 : 0), 0),
+    name: () => 0,
+    ready: (queue) => queue.ready,
+    oldest: (queue) => queue.oldest_ready_age_sec,
+    "in flight": (queue) => queue.in_flight,
+    delayed: (queue) => queue.delayed,
+    dead: (queue) => queue.dead_open,
+};
+
 const job = { title: "Job", kind: "text", show: (item) => content(item) };
-const wayLink = (topic, id) => el("a", { href: wayAddress(topic, id) }, id);
+const historyLink = (topic, id) => el("a", { href: historyAddress(topic, id) }, id);
 /** `topic()` returns the topic of the queue that is shown. */
-const id = (topic) => ({ title: "Id", show: (item) => wayLink(topic(), item.id) });
+const id = (topic) => ({ title: "Id", show: (item) => historyLink(topic(), item.id) });
 const reason = { title: "Reason", kind: "text", show: reasonOf };
 const dueTime = { title: "Due", show: (item) => due(item.deliver_at) };
 
@@ -73,7 +86,7 @@ export const workerColumns = (topic) => [
     {
         title: "Holds", kind: "text",
         show: ({ messages }) => messages.length === 0 ? nothing : [
-            ...messages.slice(0, HELD_IDS_MAX).flatMap((held) => [wayLink(topic(), held), " "]),
+            ...messages.slice(0, HELD_IDS_MAX).flatMap((held) => [historyLink(topic(), held), " "]),
             messages.length > HELD_IDS_MAX ? `and ${number(messages.length - HELD_IDS_MAX)} more` : null,
         ],
     },
@@ -81,7 +94,7 @@ export const workerColumns = (topic) => [
 
 export const inFlightColumns = (topic) => [
     job, id(topic), count("Attempt", "attempt"),
-    { title: "Running for", kind: "n", show: (item) => seconds(item.age_sec) },
+    { title: "Held for", kind: "n", show: (item) => seconds(item.age_sec) },
     { title: "Deadline", show: (item) => timeElement(item.deadline) },
 ];
 

@@ -1,14 +1,15 @@
-// The queues page: all queues, the jobs of the one that the address names, and the schedules.
+// The queues page. It shows one of three views: the queues, the schedules, or the jobs of one queue.
 
 import * as columns from "./queues-columns.js";
-import { act, confirmed, may, navigate, parameter, query, requireGrant, startPage, unlessMissing } from "./console.js";
+import { act, chooseTab, confirmed, describeChosen, parameter, requireGrant, startPage } from "./console.js";
+import { may } from "./rights.js";
 import { byId, setText } from "./dom.js";
 import { call, get, serverNow } from "./api.js";
 import { duration, number } from "./format.js";
-import { report, resolved } from "./problems.js";
 import { HourChart } from "./hour-chart.js";
 import { PagedTable } from "./paged-table.js";
 import { QueueHistory } from "./queues-history.js";
+import { SortedTable } from "./sorted-table.js";
 
 const EVERY_MS = 2_000;
 /** The gateway samples every 30 s. */
@@ -19,13 +20,12 @@ const samples = new QueueHistory();
 /** The queue whose jobs are shown, and to which the buttons apply. */
 let shown = null;
 
-const chosenName = () => parameter("queue");
 const pathOf = (name) => `/queues/${encodeURIComponent(name)}`;
 const mayWrite = () => shown !== null && !shown.topic_deleted && may("manage", "queue", shown.name);
 const topic = () => shown.topic;
 
 const table = (id, list, emptyText) => new PagedTable(byId(id), list, emptyText);
-const queues = table("queues", columns.queueColumns(), "There are no queues to show.");
+const queues = new SortedTable(byId("queues"), columns.queueColumns(), "There are no queues to show.", columns.queueOrders);
 const schedules = table("schedules", columns.scheduleColumns, "There are no schedules to show.");
 const scheduled = table("scheduled", columns.scheduledColumns, "No job is scheduled for this queue's topic.");
 const workers = table("workers", columns.workerColumns(topic), "No gateway reports a worker.");
@@ -41,29 +41,29 @@ const amount = (value) => value >= 10_000 ? compact.format(value) : number(value
 const charts = [
     new HourChart(byId("backlog-chart"), [
         { name: "Ready", color: "var(--accent)", value: ({ queue }) => queue.ready },
-        { name: "In flight", color: "var(--good)", value: ({ queue }) => queue.in_flight },
-        { name: "To retry", color: "var(--warn-mark)", value: ({ queue }) => queue.delayed },
+        { name: "In flight", color: "var(--muted)", value: ({ queue }) => queue.in_flight },
+        { name: "Delayed", color: "var(--warn-mark)", value: ({ queue }) => queue.delayed },
     ], amount, CHART_GAP_MS),
     new HourChart(byId("rates-chart"), [
         { name: "Added", color: "var(--accent)", value: ({ rates }) => rates.added },
-        { name: "Finished", color: "var(--good)", value: ({ rates }) => rates.finished },
+        { name: "Settled", color: "var(--muted)", value: ({ rates }) => rates.finished },
         { name: "Dead", color: "var(--bad)", value: ({ rates }) => rates.dead },
     ], amount, CHART_GAP_MS),
 ];
 
 async function load() {
-    const listed = await queues.load(requireGrant(may("view", "queue"), "Your account has no grant for a queue.") ? "/queues" : null);
-    if (chosenName() === null && listed.length > 0) navigate(query({ queue: listed[0].name }), { replace: true });
-    const chosen = listed.find(({ name }) => name === chosenName()) ?? await describe(chosenName());
-    if (chosen || !chosenName()) resolved("the chosen queue");
-    else report("the chosen queue", `The queue ${chosenName()} does not exist, or your account has no grant for it.`);
-    if (chosen && chosen.name !== shown?.name) samples.replace(chosen.name, (await get(`${pathOf(chosen.name)}/history`)).samples);
-    if (chosen) samples.add(chosen, serverNow());
-    await Promise.all([show(chosen), schedules.load(may("read", "schedule") ? "/schedules" : null)]);
+    const views = { queues: may("view", "queue"), schedules: may("read", "schedule") };
+    const view = chooseTab(parameter("queue") ? {} : views);
+    requireGrant(views.queues || views.schedules, "Your account has no grant for a queue.");
+    byId("path").hidden = !parameter("queue");
+    await Promise.all([queues.load(view === "queues" ? "/queues" : null), schedules.load(view === "schedules" ? "/schedules" : null), loadChosen()]);
 }
 
-function describe(name) {
-    return /^[\w.-]*[\w-][\w.-]*$/.test(name ?? "") && may("view", "queue", name) ? unlessMissing(get(pathOf(name))) : null;
+async function loadChosen() {
+    const chosen = await describeChosen("queue");
+    if (chosen && chosen.name !== shown?.name) samples.replace(chosen.name, (await get(`${pathOf(chosen.name)}/history`)).samples);
+    if (chosen) samples.add(chosen, serverNow());
+    await show(chosen);
 }
 
 async function loadWorkers(queue) {
@@ -91,6 +91,8 @@ function showSummary(queue) {
     setText(byId("queue-name"), queue.name);
     setText(byId("queue-settings"), [
         queue.paused && "paused",
+        queue.topic_deleted && "topic deleted",
+        queue.lost > 0 && `${number(queue.lost)} lost to retention`,
         `${queue.owns_topic ? "owns topic" : "topic"} ${queue.topic}`,
         queue.ordered && "ordered by key",
         queue.max_attempts === 1 ? "1 attempt" : `${queue.max_attempts ? number(queue.max_attempts) : "unlimited"} attempts`,
@@ -124,7 +126,7 @@ function closeLetters(button, action, id) {
 }
 
 async function purge({ name, owns_topic }) {
-    const jobs = owns_topic ? "ready, running, delayed and scheduled jobs" : "ready, running and delayed jobs";
+    const jobs = owns_topic ? "ready, in-flight, delayed and scheduled jobs" : "ready, in-flight and delayed jobs";
     if (!await confirmed(`Drop all ${jobs} of ${name}? This cannot be undone.`, "Purge")) return;
     await call("POST", `${pathOf(name)}/purge`, { timeoutMs: ACTION_TIMEOUT_MS });
 }

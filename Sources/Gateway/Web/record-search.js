@@ -10,13 +10,13 @@ import { number } from "./format.js";
 const MATCHES_PER_RUN = 50;
 const REQUESTS_AT_ONCE = 3;
 
-export const skippedText = (topic, { partition, reason }) => `Skipped partition ${partition} of ${topic}: ${reason}.`;
+const skippedText = (topic, { partition, reason }) => `Skipped partition ${partition} of ${topic}: ${reason}.`;
 
 /** The offsets that a topic of the gateway's list has. */
 export const recordCount = ({ partitions }) => partitions.reduce((sum, { first_offset, next_offset }) => sum + next_offset - first_offset, 0);
 
-/** A source that searches a topic. `conditions` are parameters of its route. */
-export function topicSource(topic, conditions) {
+/** A source that searches a topic. `conditions` are parameters of its route, and `resolve` may replace a match. */
+export function topicSource(topic, conditions, resolve = (match) => match) {
     let cursor = null;
     return {
         remaining: recordCount(topic),
@@ -24,7 +24,7 @@ export function topicSource(topic, conditions) {
             const page = await get(`/topics/${segment(topic.name)}/search${query({ ...conditions, limit: MATCHES_PER_RUN, cursor })}`);
             [cursor, this.remaining] = [page.next_cursor, page.remaining];
             return {
-                matches: page.items.map((item) => ({ topic: topic.name, ...item })),
+                matches: await Promise.all(page.items.map((item) => resolve({ topic: topic.name, ...item }))),
                 searched: page.searched, notes: page.skipped.map((skipped) => skippedText(topic.name, skipped)), isDone: !cursor,
             };
         },
@@ -62,7 +62,7 @@ export class RecordSearch {
         this.#resume();
     }
 
-    note(text) {
+    #note(text) {
         this.#notes.append(el("li", {}, text));
     }
 
@@ -75,34 +75,36 @@ export class RecordSearch {
         const run = this.#run;
         [run.isStopped, run.pauseAt] = [false, run.found + MATCHES_PER_RUN];
         resolved("the search");
-        for (let count = run.active.size; count < REQUESTS_AT_ONCE; count += 1) this.#work(run);
+        this.#advance(run);
+    }
+
+    #advance(run) {
+        while (!run.isStopped && run.waiting.length > 0 && run.active.size < REQUESTS_AT_ONCE) this.#step(run, run.waiting.shift());
         this.#show();
     }
 
-    async #work(run) {
-        while (!run.isStopped && run.waiting.length > 0) {
-            const source = run.waiting.shift();
-            run.active.add(source);
-            const step = await source.step().catch((problem) => ({ problem }));
-            run.active.delete(source);
-            if (run !== this.#run) return;
-            if (step.problem) this.#fail(run, source, step.problem);
-            else this.#add(run, source, step);
-            this.#show();
-        }
+    async #step(run, source) {
+        run.active.add(source);
+        const step = await source.step().catch((problem) => ({ problem }));
+        run.active.delete(source);
+        if (run !== this.#run) return;
+        if (step.problem) this.#fail(run, source, step.problem);
+        else this.#add(run, source, step);
+        this.#advance(run);
     }
 
-    #add(run, source, { matches, searched = 0, notes = [], isDone = true }) {
+    #add(run, source, { matches, searched = 0, notes = [], sources = [], isDone = true }) {
         run.searched += searched;
         run.found += matches.filter((match) => run.onMatch(match) !== false).length;
-        for (const text of notes) this.note(text);
+        for (const text of notes) this.#note(text);
+        run.waiting = sources.concat(run.waiting);
         if (!isDone) run.waiting.push(source);
         if (run.found >= run.pauseAt) run.isStopped = true;
     }
 
     /** A refusal would only be repeated, whereas other failures may pass. */
     #fail(run, source, problem) {
-        if ([403, 404, 409, 422].includes(problem.status)) return this.note(`Skipped: ${problem.message}`);
+        if ([403, 404, 409, 422].includes(problem.status)) return this.#note(`Skipped: ${problem.message}`);
         run.waiting.push(source);
         run.isStopped = true;
         report("the search", problem);

@@ -1,6 +1,7 @@
 // Signing in and out.
 
 import { byId, el, setData } from "./dom.js";
+import { leaveForbiddenPage, showPermittedPages } from "./navigation.js";
 import { session } from "./api.js";
 import { report, resolved } from "./problems.js";
 
@@ -74,6 +75,8 @@ export function setUpSignIn() {
         const who = session.role ? `${session.username} (${session.role})` : session.username;
         if (session.isSignedIn) button.replaceChildren("Sign out", el("span", { class: "who" }, who));
         else button.replaceChildren("Sign in");
+        showPermittedPages();
+        leaveForbiddenPage();
     });
     // Without an answer the page is as it is for somebody who has not signed in.
     session.restore().catch(() => {});

@@ -1,17 +1,16 @@
-// The topics page: all topics, and the records, delayed records, queues and groups of the one that the address names.
+// The topics page. It shows either the topics, or the records, queues and groups of one topic.
 
-import { RecordSearch, recordCount, skippedText, topicSource } from "./record-search.js";
-import { act, chip, confirmed, may, navigate, onSubmit, openForm, parameter, query, readsEverything, requireGrant, segment, startPage, unlessMissing } from "./console.js";
+import { RecordSearch, recordCount, topicSource } from "./record-search.js";
+import { act, chip, confirmed, describeChosen, fieldOf, navigate, onSubmit, openForm, parameter, query, requireGrant, segment, startPage } from "./console.js";
+import { may, readsEverything } from "./rights.js";
 import { age, nothing, number } from "./format.js";
 import { bodyWithValue, content, cut, keyOf } from "./values.js";
 import { byId, el, setText, timeElement } from "./dom.js";
 import { call, get } from "./api.js";
-import { groupsOf, wayAddress } from "./way.js";
-import { report, resolved } from "./problems.js";
+import { groupsOf, historyAddress } from "./record-history.js";
 import { PagedTable } from "./paged-table.js";
+import { SortedTable } from "./sorted-table.js";
 import { scheduledColumns } from "./queues-columns.js";
-
-const NEWEST_RECORDS = 20;
 
 const search = new RecordSearch(byId("search"));
 /** The topic that is shown, and the query for which its records were loaded. */
@@ -21,29 +20,29 @@ let loadedQuery = null;
 const pathOf = (name) => `/topics/${segment(name)}`;
 const unread = (topic) => topic.partitions.filter(({ next_offset }) => next_offset === null).length;
 
-const topics = new PagedTable(byId("topics"), [
+const topics = new SortedTable(byId("topics"), [
     {
-        title: "Topic", kind: "text",
+        title: "Topic", kind: "text name",
         show: (topic) => [
-            el("a", { href: query({ topic: topic.name }), "aria-current": topic.name === parameter("topic") && "true", data: { reveals: "topic" } }, topic.name),
+            el("a", { href: query({ topic: topic.name }) }, topic.name),
             " ", unread(topic) > 0 ? chip("warn", `${unread(topic)} unreadable`) : null,
         ],
     },
     { title: "Partitions", kind: "n", show: ({ partitions }) => number(partitions.length) },
     { title: "Records", kind: "n", show: (topic) => unread(topic) > 0 ? "unknown" : number(recordCount(topic)) },
-], "There are no topics to show.");
+], "There are no topics to show.", { trouble: unread, name: () => 0, records: recordCount, partitions: ({ partitions }) => partitions.length });
 
 const records = new PagedTable(byId("records"), [
     { title: "Value", kind: "text", show: (record) => content(record, parameter("contains")) },
     { title: "Key", show: (record) => cut(keyOf(record) ?? nothing, 24) },
     { title: "Published", show: ({ published_at }) => timeElement(published_at) },
-    { title: "Its way", show: ({ id }) => el("a", { href: wayAddress(shown.name, id) }, id) },
+    { title: "History", show: ({ id }) => el("a", { href: historyAddress(shown.name, id) }, id) },
 ], "No record was found.");
 
 const cancelButton = ({ id }) => el("button", { type: "button", "aria-label": `Cancel ${id}`, data: { id } }, "Cancel");
 const delayed = new PagedTable(byId("delayed"), [
     ...scheduledColumns, { title: "", kind: "controls", show: (item) => may("write", "topic", shown.name) ? cancelButton(item) : null },
-], "No record is delayed.");
+], "No record is scheduled.");
 
 /** A sum is unknown if one of its terms is. */
 const known = (values, combine) => values.includes(null) ? null : values.reduce(combine, 0);
@@ -67,40 +66,47 @@ async function loadReaders({ name: topic }) {
     ] : null);
 }
 
-/** Starts the search that the address names. Without one it shows the newest records, again and again while they are followed. */
-async function loadRecords(topic) {
-    const conditions = { key: parameter("key"), contains: parameter("contains") };
+/** A time of the address as the value of a field, which is in the viewer's zone. */
+function fieldTime(time) {
+    const date = new Date(time ?? NaN);
+    return new Date(date - date.getTimezoneOffset() * 60_000).toJSON()?.slice(0, 19) ?? "";
+}
+
+const filter = byId("filter").elements;
+const followers = [
+    fieldOf(filter.text, () => parameter("key") ?? parameter("contains") ?? ""),
+    fieldOf(filter.by, () => parameter("key") ? "key" : "contains"),
+    fieldOf(filter.before, () => fieldTime(parameter("before"))),
+];
+
+/** Starts the search that the address names. Without one it pages through the records, the newest first. */
+function loadRecords(topic) {
+    const conditions = { key: parameter("key"), contains: parameter("contains"), before: parameter("before") };
     const isSearch = Boolean(conditions.key || conditions.contains);
     const isNew = loadedQuery !== location.search;
-    byId("follow").parentElement.hidden = isSearch;
+    const canFollow = !isSearch && !conditions.before;
+    loadedQuery = location.search;
+    byId("follow").parentElement.hidden = !canFollow;
+    for (const follow of followers) follow();
     if (isNew) {
-        const { text, by } = byId("filter").elements;
-        [text.value, by.value] = [conditions.key ?? conditions.contains ?? "", conditions.key ? "key" : "contains"];
         search.clear();
-        byId("skipped").replaceChildren();
-        records.show([], isSearch ? "No record has been found so far." : "Loading…");
+        records.show([], "No record has been found so far.");
     }
-    const address = location.search;
-    if (isSearch && isNew) {
-        const found = [];
-        search.start([topicSource(topic, conditions)], (match) => {
-            // The matches of one response are shown together.
-            found.push(match);
-            queueMicrotask(() => match === found.at(-1) && records.show(found));
-        });
-    } else if (!isSearch && (isNew || byId("follow").checked)) {
-        const { items, skipped } = await get(`${pathOf(topic.name)}/search?limit=${NEWEST_RECORDS}`);
-        if (address !== location.search || shown === null) return;
-        records.show(items, skipped.length > 0 ? "The partitions that could be read have no records." : "The topic has no records.");
-        byId("skipped").replaceChildren(...skipped.map((partition) => el("li", {}, skippedText(topic.name, partition))));
-    }
-    loadedQuery = address;
+    if (!isSearch) return records.load(`${pathOf(topic.name)}/search${query(conditions)}`, { isLive: canFollow && byId("follow").checked });
+    if (!isNew) return;
+    const found = [];
+    search.start([topicSource(topic, conditions)], (match) => {
+        // The matches of one response are shown together.
+        found.push(match);
+        queueMicrotask(() => match === found.at(-1) && records.show(found));
+    });
 }
 
 function show(topic) {
     if (topic?.name !== shown?.name) {
         setText(byId("outcome"), "");
         readers.show(null);
+        loadedQuery = null;
     }
     shown = topic;
     byId("topic").hidden = topic === null;
@@ -123,25 +129,20 @@ function show(topic) {
 }
 
 async function load() {
-    const listed = await topics.load(requireGrant(may("view", "topic"), "Your account has no grant to view a topic.") ? "/topics" : null);
-    if (parameter("topic") === null && listed.length > 0) return navigate(query({ topic: listed[0].name }), { replace: true });
-    const name = parameter("topic") ?? "";
-    const mayAsk = /^[\w.-]*[\w-][\w.-]*$/.test(name) && may("view", "topic", name);
-    const topic = listed.find((other) => other.name === name) ?? (mayAsk ? await unlessMissing(get(pathOf(name))) : null);
-    if (topic || !name) resolved("the chosen topic");
-    else report("the chosen topic", `The topic ${name} does not exist, or your account has no grant for it.`);
-    await show(topic);
+    const isGranted = requireGrant(may("view", "topic"), "Your account has no grant to view a topic.");
+    byId("path").hidden = !parameter("topic");
+    await Promise.all([topics.load(isGranted && !parameter("topic") ? "/topics" : null), describeChosen("topic").then(show)]);
 }
 
 byId("filter").addEventListener("submit", (event) => {
     event.preventDefault();
-    const { text, by } = event.target.elements;
+    const { text, by, before } = filter;
     loadedQuery = null;
-    navigate(query({ topic: shown.name, [by.value]: text.value }));
+    navigate(query({ topic: shown.name, [by.value]: text.value, before: new Date(before.value).toJSON() }));
 });
 byId("delayed").addEventListener("click", ({ target }) => target.dataset.id && act(target, async () => {
     const [{ name }, { id }] = [shown, target.dataset];
-    if (await confirmed(`Cancel the delayed record ${id}? It will never be published.`, "Cancel the record")) {
+    if (await confirmed(`Cancel the scheduled record ${id}? It will never be published.`, "Cancel the record")) {
         await call("DELETE", `${pathOf(name)}/scheduled/${segment(id)}`);
     }
 }));
@@ -151,7 +152,7 @@ onSubmit(byId("record"), async ({ key, format, value, delay }) => {
     const { body } = await call("POST", `${pathOf(shown.name)}/records`, { text: `{"records":[${bodyWithValue(format.value, value.value, members)}]}` });
     const [{ partition, offset, deliver_at }] = body.offsets;
     const id = `${partition}@${offset}`;
-    byId("outcome").replaceChildren(...deliver_at ? ["Delayed until ", timeElement(deliver_at)] : ["Published as ", el("a", { href: wayAddress(shown.name, id) }, id)]);
+    byId("outcome").replaceChildren(...deliver_at ? ["Scheduled for ", timeElement(deliver_at)] : ["Published as ", el("a", { href: historyAddress(shown.name, id) }, id)]);
     byId("record").closest("dialog").close();
 });
 startPage("topics", 2_000, load, () => [show(null), topics.load(null)]);

@@ -24,6 +24,10 @@ class BrowserError(Exception):
     """The browser is missing, died, or refused a command."""
 
 
+class PageReplaced(BrowserError):
+    """The browser went to another page during a command."""
+
+
 class Browser:
     """A browser process with a profile of its own, both gone at the end of the `with` block."""
 
@@ -117,7 +121,13 @@ class Browser:
     def expect(what, read, wanted):
         """Waits until `read()` returns `wanted`; ends the script with a message if it does not."""
         deadline = time.monotonic() + EXPECT_SECONDS_MAX
-        while (found := read()) != wanted:
+        while True:
+            try:
+                found = read()
+            except PageReplaced as error:
+                found = error
+            if found == wanted:
+                return
             if time.monotonic() > deadline:
                 sys.exit(f"{what}: expected {wanted!r}, found {found!r}")
             time.sleep(EXPECT_POLL_SECONDS)
@@ -148,7 +158,9 @@ class Browser:
             message = self._receive(deadline, method)
             if message.get("id") == self._number:
                 if "error" in message:
-                    raise BrowserError(f"{method}: {message['error']['message']}")
+                    text = message["error"]["message"]
+                    is_replaced = "target navigated" in text or "execution context" in text.lower()
+                    raise (PageReplaced if is_replaced else BrowserError)(f"{method}: {text}")
                 return message["result"]
             self._note(message)
 

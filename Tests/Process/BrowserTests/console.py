@@ -11,37 +11,26 @@ import base64
 import contextlib
 import http.client
 import json
-import os
-import sys
 import threading
 import urllib.parse
-import urllib.request
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 from browser import Browser
-from dashboards import SIGN_IN, is_fault
+from console_kit import (
+    PASSWORD,
+    URL,
+    USER_PASSWORD,
+    Console,
+    admin,
+    call,
+    expect,
+    receipts,
+    settle,
+)
 
-URL, PASSWORD = sys.argv[1:3]
-SCREENSHOTS = sys.argv[3] if len(sys.argv) > 3 else None
 PREFIX = "/stormo"
 MARKUP = "<img src=x onerror=alert(1)>"
-USER_PASSWORD = "correct horse battery"
 GRANTS = ["write:topic:orders", "write:queue:billing", "view:queue:shipping", "write:key:shop/*", "read:lock:shop/*"]
-expect = Browser.expect
-
-
-def call(method, path, body=None, token=None):
-    headers = {"Content-Type": "application/json"} | ({"Authorization": f"Bearer {token}"} if token else {})
-    data = None if body is None else json.dumps(body).encode()
-    with urllib.request.urlopen(urllib.request.Request(URL + path, data, headers, method=method), timeout=60) as response:
-        return json.loads(response.read() or "null")
-
-
-ADMIN = call("POST", "/login", {"username": "admin", "password": PASSWORD})["token"]
-
-
-def admin(method, path, body=None):
-    return call(method, path, body, ADMIN)
 
 
 class PrefixProxy(BaseHTTPRequestHandler):
@@ -88,16 +77,21 @@ class ForeignPage(BaseHTTPRequestHandler):
         self.wfile.write(f'<form id="foreign" method="post" action="{URL}/queues/guarded/purge"></form>'.encode())
 
 
+class Server(ThreadingHTTPServer):
+    # The browser opens more connections at once than the default of 5.
+    request_queue_size = 128
+
+
 @contextlib.contextmanager
 def serving(handler):
-    with ThreadingHTTPServer(("127.0.0.1", 0), handler) as server:
+    with Server(("127.0.0.1", 0), handler) as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()
         yield f"http://127.0.0.1:{server.server_port}"
         server.shutdown()
 
 
 def fill():
-    """The order 1042 is dead in `billing`, finished in `mail`, running in `shipping`, and waits in `warehouse`."""
+    """The order 1042 is dead in `billing`, acknowledged in `mail`, in flight in `shipping`, and waits in `warehouse`."""
     for topic in ("orders", "payroll"):
         admin("PUT", f"/topics/{topic}", {"partitions": 1})
     orders = [{"key": f"customer-{17 + n % 3}", "value": {"order": f"order-{1042 + n}", "total": 59.9 + n}} for n in range(6)]
@@ -108,10 +102,10 @@ def fill():
         admin("PUT", f"/queues/{queue}", {"topic": "orders", "ack_wait_sec": 900, "ordered": queue == "shipping"})
     admin("POST", "/groups/analytics/seek", {"topic": "orders", "offset": 4})
     worker = admin("PUT", "/tokens/packer", {"grants": ["read:queue:shipping"]})["token"]
-    admin("POST", "/queues/mail/ack", {"receipts": list(receipts("mail").values())})
+    settle("mail", "ack")
     fail_in_billing()
     expect("the token", lambda: call("GET", "/session", token=worker)["username"], "packer")
-    call("POST", "/queues/shipping/receive", {"max": 4}, worker)
+    call("POST", "/queues/shipping/receive", {"max": 4, "wait_ms": 20_000}, worker)
     values = {"shop/currency": "EUR", "shop/limits": {"id": 2**63 - 1}, "shop/banner": MARKUP, "payroll/rate": "confidential-rate"}
     for key, value in values.items():
         admin("PUT", f"/kv/{key}", {"value": value})
@@ -119,80 +113,31 @@ def fill():
         admin("POST", "/lock/acquire", {"name": lock, "owner": "exporter-1", "ttl": 900})
 
 
-def receipts(queue):
-    messages = admin("POST", f"/queues/{queue}/receive", {"max": 20, "wait_ms": 1000})["messages"]
-    return {message["id"]: message["receipt"] for message in messages}
-
-
 def fail_in_billing():
     """A redriven job may come after the others."""
     held = {}
     expect("the job", lambda: held.update(receipts("billing")) or "0@0" in held, True)
     admin("POST", "/queues/billing/reject", {"receipts": [held.pop("0@0")], "reason": "card declined: insufficient funds"})
-    admin("POST", "/queues/billing/release", {"receipts": list(held.values())})
-
-
-class Console:
-    def __init__(self, browser, url, name):
-        self.browser, self.url, self.name = browser, url, name
-
-    def sign_in(self, password):
-        self.browser.open(self.url + "/dashboard/search/")
-        expect("the page", lambda: self.browser.on("body", "dataset.ready"), "yes")
-        self.browser.evaluate(SIGN_IN % (json.dumps(self.name), json.dumps(password)))
-        expect("the session", lambda: self.browser.on("body", "dataset.access"), "given")
-        self.shows("#intro:not([hidden]) h1", ["Where is my message?"])
-
-    def go(self, page):
-        self.click(f"nav a[href$={page}]")
-        expect(page, lambda: self.browser.on(f"[data-page={page}]", "dataset.connection"), "live")
-
-    def click(self, selector):
-        """The check and the click are one step, because a table may replace its rows in between."""
-        node = f"document.querySelector({json.dumps(f'{selector}:not(:disabled)')})"
-        script = f"((node) => node?.checkVisibility() === true && (node.click(), true))({node})"
-        expect(selector, lambda: self.browser.evaluate(script), True)
-
-    def submit(self, form, **fields):
-        for name, value in fields.items():
-            self.browser.enter(f"{form} [name={name}]", value)
-        self.browser.on(form, "requestSubmit()")
-
-    def shows(self, selector, texts):
-        expect(f"{self.name}: {selector}", lambda: self.browser.texts(selector), texts)
-
-    def search(self, text, results):
-        self.browser.enter("#search-field", text)
-        self.browser.on("#search-form", "requestSubmit()")
-        self.shows("[data-state=done] + #results strong", results)
-
-    def inspect(self, name):
-        """Checks what must hold on every page, and takes its picture."""
-        browser = self.browser
-        if SCREENSHOTS:
-            browser.screenshot(os.path.join(SCREENSHOTS, f"{name}-{self.name}.png"), whole_page=True)
-        assert browser.evaluate("document.documentElement.scrollWidth <= innerWidth"), f"{name} is wider than its window"
-        assert browser.on("main img", "src") is None, "a value became markup"
-        assert self.name == "admin" or "confidential" not in browser.on("body", "innerHTML")
-        assert [message for message in browser.messages if is_fault(message)] == [], browser.messages
+    if held:
+        admin("POST", "/queues/billing/release", {"receipts": list(held.values())})
 
 
 def find_and_retry_a_job(page, readers, states):
     page.search("order-1042", ["customer-17"])
-    page.shows("#way > li:not(:first-child) h3 > :first-child:is(a)", readers)
-    page.shows("#way [aria-current]", states)
-    page.shows("#way blockquote", ["card declined: insufficient funds"])
-    page.shows("#way [data-key=shipping] p strong", ["packer"])
-    page.inspect("way")
-    page.click("#way [data-action=redrive]")
-    page.shows("#way [data-key=billing] [aria-current]", ["Waiting"])
+    page.shows("#history > li:not(:first-child) h3 > :first-child:is(a)", readers)
+    page.shows("#history [aria-current]", states)
+    page.shows("#history blockquote", ["card declined: insufficient funds"])
+    page.shows("#history [data-key=shipping] p strong", ["packer"])
+    page.inspect("history")
+    page.click("#history [data-action=redrive]")
+    page.shows("#history [data-key=billing] [aria-current]", ["Ready"])
     fail_in_billing()
     page.search("0@3", ["customer-17"])
-    page.shows("#way [data-key=shipping] :is([aria-current], p a)", ["Blocked", "0@0"])
+    page.shows("#history [data-key=shipping] :is([aria-current], p a)", ["Blocked", "0@0"])
     page.search("shop/cur", ["shop/currency"])
     page.search("confidential-salary", ["0@0"] if page.name == "admin" else [])
     page.search(json.dumps(MARKUP), ["0@6"])
-    page.shows("#way pre", [json.dumps(MARKUP)])
+    page.shows("#history pre", [json.dumps(MARKUP)])
     page.inspect("markup")
 
 
@@ -201,7 +146,10 @@ def edit_a_key(page):
     page.submit("#browse")
     page.click("#keys a.folder[href*=shop]")
     page.shows("#keys a:not(.folder)", ["banner", "currency", "limits"])
+    page.inspect("folder")
+    page.click("#tabs [data-view=locks]")
     page.shows("#locks [data-label=Holder]", ["exporter-1"])
+    page.click("#tabs [data-view=keys]")
     page.click("#keys a[href*=limits]")
     expect("the digits", lambda: str(2**63 - 1) in page.browser.on("#editor textarea", "value"), True)
     page.browser.enter("#editor textarea", '{"id": 1}')
@@ -215,6 +163,7 @@ def edit_a_key(page):
     page.submit("#editor", value=json.dumps({"id": 2**63 - 1, "by": page.name}))
     expect("the edit", lambda: admin("GET", "/kv/shop/limits")["value"], {"id": 2**63 - 1, "by": page.name})
     admin("PUT", "/kv/shop/old", {"value": 1})
+    page.click("#path a:last-child")
     page.click("#keys a[href*=old]")
     expect("the editor", lambda: page.browser.on("#editor [name=key]", "value"), "shop/old")
     page.click("#delete")
@@ -232,7 +181,7 @@ def publish_and_follow(page, topics):
     page.shows("#records tbody tr:first-child :is(summary, [data-label=Key])", [MARKUP, f"by-{page.name}"])
     page.inspect("topics")
     page.submit("#filter", by="key", text="customer-18")
-    page.shows("#records [data-label='Its way']", ["0@4", "0@1"])
+    page.shows("#records [data-label=History]", ["0@4", "0@1"])
 
 
 def inspect_a_queue(page):
@@ -241,7 +190,10 @@ def inspect_a_queue(page):
     page.shows("#workers strong", ["packer"])
     page.shows("#workers a", ["0@0", "0@1", "0@2", "0@6"])
     page.shows("#ready tbody tr:first-child a", ["0@3"])
-    page.shows("#queues [data-key=shipping] .chip", [])
+    page.shows("#unattended:not([hidden])", [])
+    page.inspect("queue")
+    page.click("#path a")
+    page.shows("#queues [data-key=shipping] :is(a, .chip)", ["shipping"])
     page.inspect("queues")
 
 
@@ -252,7 +204,7 @@ def manage_access(page):
     page.shows("#users [data-key=ada] .grant", sorted(GRANTS))
     page.click("#new-tokens")
     page.submit("#account", name="shop", grants="publish:topic:orders")
-    expect("the token's text", lambda: page.browser.on("#secret", "open"), True)
+    expect("the token's secret", lambda: page.browser.on("#secret", "open"), True)
     token = page.browser.texts("#secret-text")[0]
     expect("the token", lambda: call("GET", "/session", token=token)["username"], "shop")
     page.click("#secret button")
@@ -269,7 +221,7 @@ def as_administrator():
         page.sign_in(PASSWORD)
         page.inspect("search")
         readers = ["billing", "mail", "shipping", "warehouse"]
-        find_and_retry_a_job(page, readers, ["Dead letter", "Finished", "Running", "Waiting"])
+        find_and_retry_a_job(page, readers, ["Dead", "Acknowledged", "In flight", "Ready"])
         edit_a_key(page)
         publish_and_follow(page, ["billing.dead", "orders", "payroll"])
         manage_access(page)
@@ -284,11 +236,12 @@ def as_limited_user():
     with serving(PrefixProxy) as proxy, Browser(390, 800) as browser:
         page = Console(browser, proxy + PREFIX, "ada")
         page.sign_in(USER_PASSWORD)
-        find_and_retry_a_job(page, ["billing", "shipping"], ["Dead letter", "Running"])
+        find_and_retry_a_job(page, ["billing", "shipping"], ["Dead", "In flight"])
         edit_a_key(page)
         publish_and_follow(page, ["orders"])
         inspect_a_queue(page)
-        page.go("access")
+        page.shows(".top nav a:not([hidden])", ["Search", "Keys", "Topics", "Queues", "API"])
+        page.open("access?from=a-link")
         page.shows("#problems strong", ["Only an administrator can see users and tokens."])
         page.inspect("access")
         assert not any("status of 403" in message for message in browser.messages), browser.messages

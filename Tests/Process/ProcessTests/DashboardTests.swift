@@ -61,6 +61,16 @@ extension ProcessTests {
             try await run("console.py", apps: "none", environment: ["STORMO_GATEWAY_CORS_ORIGINS": "*"])
         }
 
+        @Test(.enabled(if: hasBrowser, "no chromium: install Debian's package chromium"))
+        func `the console shows each job's fate, finds what it shows, and saves only edits`() async throws {
+            try await run("console_truth.py", apps: "none")
+        }
+
+        @Test(.enabled(if: hasBrowser, "no chromium: install Debian's package chromium"))
+        func `the console filters, sorts and pages its lists, and starts at a permitted page`() async throws {
+            try await run("console_lists.py", apps: "none")
+        }
+
         /// Runs a script of `Tests/Process/BrowserTests` against a new cluster that has the agents of `apps`, and `agents`.
         private func run(
             _ script: String, apps: String, agents: [String] = [], environment: [String: String] = [:]
