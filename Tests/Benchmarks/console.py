@@ -35,10 +35,18 @@ TOKEN = "a-token-for-the-console-benchmark"
 PASSWORD = "a password for the benchmark"
 BATCH = 1000
 PAGES = {
-    "search?q=order-{last}": "#way [aria-current]",
-    "search?topic=orders&id=0@0": "#way [aria-current]",
+    "search?q=order-{last}": "#history [aria-current]",
+    "search?topic=orders&id=0@0": "#history [aria-current]",
+    "search?q=q0000": "#results [data-key^=queue]",
+    "keys": "#keys .folder",
+    "keys?key=key/7": "#key:not([hidden])",
+    "keys?prefix=tenant/": "#keys .folder",
     "keys?prefix=key/": "#keys tbody tr",
+    "topics": "#topics tbody tr",
+    "topics?topic=orders&before=2100-01-01T00:00:00Z": "#records tbody tr",
     "topics?topic=orders": "#records tbody tr",
+    "queues": "#queues tbody tr",
+    "queues?filter=00&sort=ready": "#queues tbody tr",
     "queues?queue=orders": "#ready tbody tr",
     "access": "#users tbody tr",
     "cluster": "#queue-rows tr",
@@ -59,9 +67,14 @@ def request(cluster, method, path, body=None):
     return json.loads(text)
 
 
+def key_name(n):
+    """Half of the keys lie in one folder, and the others in 500."""
+    return f"key/{n}" if n % 2 else f"tenant/{n % 1000}/{n}"
+
+
 def fill(cluster, arguments):
     def keys(start):
-        writes = [{"key": f"key/{n}", "value": {"n": n}} for n in range(start, min(start + BATCH, arguments.keys))]
+        writes = [{"key": key_name(n), "value": {"n": n}} for n in range(start, min(start + BATCH, arguments.keys))]
         request(cluster, "POST", "/kv/batch/write", {"writes": writes})
 
     def records(start):
