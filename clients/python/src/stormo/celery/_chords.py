@@ -5,11 +5,10 @@ from functools import partial
 
 from .. import Client, Conflict, Delete, Entry, Publish, Put
 from ._parts import Parts
-from ._requests import OUTAGES, persist, persist_once
+from ._requests import OUTAGES, batches, persist, persist_once
 
 # A transaction holds 1 MiB.
 TRANSACTION_BYTES_MAX = 1_000_000
-KEYS_PER_WRITE = 1000
 
 
 class Chord:
@@ -80,9 +79,8 @@ class Chord:
         """Ends the chord, and deletes the outcomes that it has read. Those of a later run have other versions."""
         if not self._is_done:
             persist(lambda: self._client.put(self._key("done"), True, ttl=self._ttl))
-        deletions = [Delete(entry.key, if_version=entry.version) for entry in self._read]
-        for start in range(0, len(deletions), KEYS_PER_WRITE):
-            persist(partial(self._client.write_many, deletions[start : start + KEYS_PER_WRITE]))
+        for batch in batches([Delete(entry.key, if_version=entry.version) for entry in self._read]):
+            persist(partial(self._client.write_many, batch))
         for entry in self._read:
             self._parts.delete(entry.data)
 

@@ -1,6 +1,5 @@
 """Publishes Celery's events from a thread and in batches, so that an outage never holds a worker's loop."""
 
-import os
 import threading
 import time
 from collections import deque
@@ -12,6 +11,7 @@ from ._broadcasts import RECORD_KEY, WORKER_EVENTS, WORKERS_KEY, log_of
 from ._libraries import json
 from ._requests import log, repeat
 from ._sending import Sender
+from ._services import Services
 from ._topology import topology_of
 
 # Further events are dropped.
@@ -101,17 +101,13 @@ class EventBuffer:
                 self._log.append(data, key)
 
 
-_all: dict[tuple[int, Address, str], EventBuffer] = {}
+_services: Services[EventBuffer] = Services()
 
 
 def buffer_of(address: Address, exchange: str) -> EventBuffer:
-    key = (os.getpid(), address, exchange)
-    if key not in _all and _all.setdefault(key, new := EventBuffer(address, exchange)) is new:
-        new.start()
-    return _all[key]
+    return _services.get((address, exchange), lambda: EventBuffer(address, exchange))
 
 
 def flush_all(**_: object) -> None:
-    for (pid, *_rest), buffer in list(_all.items()):
-        if pid == os.getpid():
-            buffer.flush()
+    for buffer in _services.all():
+        buffer.flush()

@@ -1,24 +1,22 @@
 """Extends and settles the messages that a process holds, in threads that outlast its connections."""
 
-import os
 import threading
 import time
 from collections import defaultdict
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from functools import partial
-from typing import Protocol, TypeAlias, TypeVar
+from typing import Protocol, TypeAlias
 
 from .. import Client, Message, Refused, StormoError, Unavailable
 from .._http import now
-from .._queues import BATCH_MAX
 from ._address import Address
 from ._early_acks import EarlyAcks
 from ._ledger import Ledger, Settlement, Verb
 from ._parts import Parts
-from ._requests import OUTAGES, broker_client, log, repeat
+from ._requests import OUTAGES, batches, broker_client, log, repeat
+from ._services import Services
 
-T = TypeVar("T")
 # Sends the receipts of messages, and returns the stale ones.
 ReceiptRequest: TypeAlias = Callable[[list[Message]], list[Message]]
 
@@ -31,10 +29,6 @@ TICK = 0.25
 class Holder(Protocol):
     def disconnect(self, error: StormoError) -> None:
         """Learns that its reserved tasks may go to another worker."""
-
-
-def _batches(items: list[T]) -> Iterator[list[T]]:
-    return (items[start : start + BATCH_MAX] for start in range(0, len(items), BATCH_MAX))
 
 
 def _request_for(client: Client, verb: Verb, queue: str, reason: str | None) -> ReceiptRequest:
@@ -99,7 +93,7 @@ class Leases:
             if settlement not in confirmed:
                 groups[settlement.verb, settlement.message.queue, settlement.reason].append(settlement)
         for (verb, queue, reason), group in groups.items():
-            for batch in _batches(group):
+            for batch in batches(group):
                 _send_receipts(_request_for(self._client, verb, queue, reason), [settlement.message for settlement in batch])
                 self._confirm(batch)
 
@@ -123,7 +117,7 @@ class Leases:
                 groups[held.message.queue, held.lease].append(held.message)
         with self._reporting_outage():
             for (queue, lease), group in groups.items():
-                for batch in _batches(group):
+                for batch in batches(group):
                     self._extend(queue, batch, lease)
         with self.lock:
             in_doubt = self.ledger.owners_in_doubt(now())
@@ -150,20 +144,17 @@ class Leases:
             raise
 
 
-_all: dict[tuple[int, Address], Leases] = {}
+_services: Services[Leases] = Services()
 
 
 def leases_of(address: Address) -> Leases:
-    if (key := (os.getpid(), address)) not in _all and _all.setdefault(key, new := Leases(address)) is new:
-        new.start()
-    return _all[key]
+    return _services.get(address, lambda: Leases(address))
 
 
 def return_all() -> None:
     """Settles what closed channels have left, before the process ends."""
-    for (pid, _), leases in list(_all.items()):
-        if pid == os.getpid():
-            with leases.lock:
-                for holder in leases.ledger.owners():
-                    leases.ledger.close(holder, now(), keeps_running=False)
-            leases.flush()
+    for leases in _services.all():
+        with leases.lock:
+            for holder in leases.ledger.owners():
+                leases.ledger.close(holder, now(), keeps_running=False)
+        leases.flush()

@@ -5,11 +5,12 @@ import os
 import ssl
 import threading
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from functools import lru_cache
 from typing import TypeVar
 
 from .. import Client, Conflict, NotFound, OutcomeUnknown, Unavailable
+from .._queues import BATCH_MAX
 from ._address import Address
 from ._libraries import current_task, worker_state
 
@@ -45,6 +46,11 @@ def _failing_fast(address: Address, timeout: float, _pid: int) -> Client:
     client = client_of.__wrapped__(address, timeout)
     client._shell.session.fails_fast = True
     return client
+
+
+def batches(items: list[T]) -> Iterator[list[T]]:
+    """Splits receipts or writes into requests."""
+    return (items[start : start + BATCH_MAX] for start in range(0, len(items), BATCH_MAX))
 
 
 def repeat(

@@ -10,12 +10,11 @@ from contextlib import suppress
 from functools import partial
 
 from .. import Client, Denied, Put
-from .._queues import BATCH_MAX
 from ._address import Address
 from ._envelopes import Envelope
 from ._libraries import json, worker_state
 from ._parts import TTL_MAX
-from ._requests import broker_client, log, persist
+from ._requests import batches, broker_client, log, persist
 
 # The seconds by which a revocation outlasts the latest time for which a task has been sent.
 MARGIN = 7 * 86_400
@@ -51,8 +50,8 @@ def record(address: Address, client: Client, envelope: Envelope) -> None:
     ttl = min(max(latest.value - now if latest else 0, MARGIN) + MARGIN, TTL_MAX)
     writes = [Put(key, now, ttl=ttl) for key in {_key(address, one) for one in (ids if isinstance(ids, list) else [ids])}]
     try:
-        for start in range(0, len(writes), BATCH_MAX):
-            for result in persist(partial(client.write_many, writes[start : start + BATCH_MAX])):
+        for batch in batches(writes):
+            for result in persist(partial(client.write_many, batch)):
                 if result.error:
                     log.warning("Only the running workers will know of a revocation: %s", result.error)
     except Denied as error:
