@@ -98,9 +98,17 @@ def stored_bytes(document: Mapping[str, Any]) -> bytes:
 def decode_value(data: bytes) -> Any:
     """Returns the JSON value of `data`, or `data` itself if it is not JSON."""
     try:
-        return _DECODER.decode(data.decode())
+        value, end = _DECODER.raw_decode(text := data.decode().strip(_SPACES))
     except (ValueError, RecursionError):
         return data
+    return value if end == len(text) else data
+
+
+def from_fields(kind: type[T], fields: Document) -> T:
+    """Makes a frozen dataclass from all its fields. Its own initializer would make a slow call for each."""
+    made = object.__new__(kind)
+    object.__setattr__(made, "__dict__", fields)
+    return made
 
 
 def text_or_bytes(data: bytes) -> str | bytes:

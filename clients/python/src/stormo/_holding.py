@@ -5,6 +5,7 @@ from collections.abc import Sequence
 from functools import partial
 
 from ._checks import ACK_WAIT, ANY_DURATION, check_number, check_seconds
+from ._documents import from_fields
 from ._effects import Plan
 from ._errors import ClientClosed, Refused, StormoError
 from ._jobs import Job, Progress, Settlement
@@ -67,11 +68,12 @@ class Holder:
             job._progress.mark_reported()
         if receipts and (stale := document.get("stale")):
             log.warning("queue %s: the ack of %d messages came too late", queue, len(stale))
-        lease = partial(Lease, now, taken_at, self._ack_wait)
-        return [
-            Job(**message_fields(item, queue), _progress=Progress(lease(item.get("max_run_sec", math.inf))))
-            for item in document["messages"]
-        ]
+        jobs = []
+        for item in document["messages"]:
+            fields = message_fields(item, queue)
+            fields["_progress"] = Progress(Lease(now, taken_at, self._ack_wait, item.get("max_run_sec", math.inf)))
+            jobs.append(from_fields(Job, fields))
+        return jobs
 
     def settle(self, jobs: Sequence[Job], timeout: float) -> Plan[None]:
         """Reports each job to its queue. A job whose report fails is delivered again after its deadline."""

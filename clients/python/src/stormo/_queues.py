@@ -7,7 +7,7 @@ from datetime import datetime
 from typing import Any, Literal
 
 from ._checks import ACK_WAIT, MAX_RUN, RECEIVE_WAIT, RETRY_DELAY, check_choice, check_count, check_number, check_seconds
-from ._documents import Document, optional_time, present, segment
+from ._documents import Document, from_fields, optional_time, present, segment
 from ._effects import Plan, Source
 from ._schedules import time_text
 from ._session import Request, Safety, Session
@@ -252,7 +252,7 @@ def send_receive(
 
 
 def message_fields(item: Document, queue: str) -> Document:
-    """Returns the arguments of `Message`."""
+    """Returns all fields of `Message`."""
     fields = record_fields(item)
     fields["receipt"], fields["attempt"] = item["receipt"], item["attempt"]
     fields["queue"], fields["id"], fields["alone"] = item.get("queue", queue), item.get("id", ""), item.get("alone", False)
@@ -293,7 +293,7 @@ def receive(
     check_seconds("wait", wait, RECEIVE_WAIT)
     check_seconds("ack_wait", ack_wait, ACK_WAIT)
     document = yield from send_receive(session, names, limit, wait, ack_wait, [], max_per_key)
-    return [Message(**message_fields(item, names[0])) for item in document["messages"]]
+    return [from_fields(Message, message_fields(item, names[0])) for item in document["messages"]]
 
 
 def ack(session: Session, queue: str, messages: Iterable[Message], *, timeout: float | None = None) -> Plan[list[Message]]:

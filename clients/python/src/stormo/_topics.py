@@ -91,8 +91,10 @@ def record_value(key: str | bytes | None, data: bytes) -> Any:
 
 def record_fields(document: Document) -> Document:
     """Returns the arguments of `Record`."""
-    place = {"partition": document["partition"], "offset": document["offset"], "timestamp": parse_time(document["timestamp"])}
-    return place | content_fields(document)
+    fields = content_fields(document)
+    fields["partition"], fields["offset"] = document["partition"], document["offset"]
+    fields["timestamp"] = parse_time(document["timestamp"])
+    return fields
 
 
 def content_fields(document: Document) -> Document:
