@@ -35,6 +35,8 @@ extension Schema {
         .optional("reason", .text, "The reason of its dead letter, or of a nack with a delay of 5 s or more."),
         .optional("dead_letter", deadLetter, "Dead or settled: its latest dead letter."),
         .optional("dead_letter_unknown", .flag, "Settled: true if not all dead letters could be searched."),
+        .optional("outcome", .words(MessageReport.Outcome.self), "Settled: `unknown` may also be discarded or lost."),
+        .optional("dropped_at", .moment, "Purged or skipped: when the purge or the seek began."),
     ]
 
     fileprivate static let messageReport = object(messageState + recordMembers.map { .optional($0.name, $0.schema) })
@@ -56,8 +58,12 @@ extension Operation {
                 "A request reads for a second or \(RecordSearch.bytesMax >> 20) MiB at most, so a page may be empty. Repeat it with `cursor` and the same conditions until `next_cursor` is null. Without a condition it returns the newest records.",
             parameters: [
                 topicName, .query("key", text, "Only records with exactly this key."),
-                .query("contains", text, "Only records with these bytes in their key, value or a header's value."),
-                .query("since", .time, "Only records appended at or after this time."), .limit(limits), .cursor,
+                .query(
+                    "contains", text,
+                    "Only records with this text in their key, value or a header's value. JSON's escapes are also compared decoded, as is a JSON object in Base64."
+                ),
+                .query("since", .time, "Only records appended at or after this time."),
+                .query("before", .time, "Only records appended before this time."), .limit(limits), .cursor,
             ],
             answers: [.json(.page(of: .foundRecord, progress)), unknownTopic, invalidTopic])
     }
@@ -65,7 +71,7 @@ extension Operation {
     static let readMessage = Operation(
         "readMessage", .queues, "Returns the state of one message, without taking it.",
         details:
-            "`blocked` waits for an earlier message of its key, and `dying` for its dead letter to be stored. `settled` was acknowledged, purged, skipped, discarded or lost, which a queue does not record. `before_start` was published before the queue's start. In these two states, a client with grants sees the record only with `read` for the topic.",
+            "`blocked` waits for an earlier message of its key, and `dying` for its dead letter to be stored. `settled` has left the queue, and `outcome` says how. `before_start` was published before the queue's start. In these two states, a client with grants sees the record only with `read` for the topic.",
         parameters: [queueName, .path("id", .text(matching: "^[0-9]{1,4}@[0-9]{1,16}$"), "`PARTITION@OFFSET`.")],
         answers: [
             .json(.messageReport), .problem(.notFound, "message_not_found", "the topic never had this record"),

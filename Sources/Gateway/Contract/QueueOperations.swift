@@ -67,7 +67,8 @@ extension Schema {
 
     private static let messageID = Member.required("id", .text, "The same in every attempt and after every redrive.")
 
-    fileprivate static let peekedState = words([QueueRoutes.readyState] + QueuePage.State.allCases.map(\.rawValue))
+    fileprivate static let peekedState = words(
+        [QueueRoutes.readyState] + QueuePage.State.allCases.map(\.rawValue) + [QueueRoutes.copiedState])
 
     fileprivate static let peekedMessage = object(
         [
@@ -127,6 +128,10 @@ extension Operation {
         "Seconds from now until the messages are delivered again. Default: the queue's setting.")
     private static let demand: [Schema.Member] = [
         .optional("max", .whole(1...QueueLimits.batchMax), "The most messages to take. Default: 1."),
+        .optional(
+            "max_per_key", .whole(1...QueueLimits.batchMax),
+            "The most successive messages of one key from an ordered queue. No other receive gets the key while you hold any of them. Default: 1."
+        ),
         .optional("wait_ms", .whole(0...QueueMessageRoutes.waitMsMax), "How long to wait for a message. Default: 0."),
     ]
     private static let receipts = Schema.list(.text, 0...QueueLimits.batchMax)
@@ -170,7 +175,8 @@ extension Operation {
     static func peekMessages(_ limits: GatewayLimits) -> Operation {
         Operation(
             "peekMessages", .queues, "Shows messages without taking them.",
-            details: "A message whose record was removed from the topic has none of a record's members.",
+            details:
+                "`copied` lists the unsettled messages that have outlasted their records in the topic. A message with neither a record nor a copy has none of a record's members.",
             parameters: [
                 queueName, .query("state", .peekedState, isRequired: true), .limit(limits), .cursor,
             ],

@@ -30,6 +30,7 @@ struct InspectionRoutes {
         let (name, filter) = (try TopicRoutes.name(call), try RecordFilter(call.query))
         let limit = try call.query.integer("limit", in: 1...limits.pageMax) ?? limits.pageDefault
         let sinceMs = try call.query.moment("since")
+        let beforeMs = try call.query.moment("before")
         guard let topic = try await client.surveyTopic(name)?.topic else { throw TopicRoutes.unknown(name) }
         var cursor: RecordSearch.Cursor?
         if let text = call.query["cursor"], !text.isEmpty {
@@ -42,6 +43,7 @@ struct InspectionRoutes {
         defer { memory.release() }
         var search = RecordSearch(topic, client: client, key: filter.key, from: cursor)
         if let sinceMs { await search.exclude(beforeMs: UInt64(max(0, sinceMs))) }
+        if let beforeMs, cursor == nil { await search.exclude(fromMs: UInt64(max(0, beforeMs))) }
         await call.waiting(atMostMs: Int(RecordSearch.stepMs)) {
             await search.run(limit: limit, pacer: filter.isEmpty ? nil : services.searchPacer, where: filter.matches)
         }
@@ -233,7 +235,10 @@ extension JSONWriter {
         case .delayed: time("deliver_at", report.dueMs)
         case .ready: member("records_ahead", report.recordsAhead)
         case .blocked: member("waits_for", report.predecessor?.messageID)
-        case .settled: member("dead_letter_unknown", report.isLetterUnknown)
+        case .settled:
+            member("dead_letter_unknown", report.isLetterUnknown)
+            member("outcome", report.outcome.rawValue)
+            if let ms = report.droppedMs { time("dropped_at", ms) }
         case .dying, .lost, .dead, .beforeStart: break
         }
         if let reason = report.reason { member("reason", reason) }

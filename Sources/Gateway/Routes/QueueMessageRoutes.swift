@@ -74,9 +74,10 @@ struct QueueMessageRoutes {
         to call: Call, from queues: [String], receiving: @escaping @Sendable (QueueDemand) async throws -> Received
     ) async throws -> Response {
         let body = try call.fields()
-        let demand = try QueueDemand(
+        var demand = try QueueDemand(
             max: body.given("max")?.whole ?? 1, waitMs: UInt64(body.given("wait_ms")?.whole ?? 0),
             ackWaitMs: body.given("ack_wait_sec")?.durationMs)
+        demand.perKeyMax = body.given("max_per_key")?.whole ?? 1
         let visit = services.context.attendance.begin(call, at: queues.map { .queue($0) })
         var received = Received()
         defer { visit.end(holding: received.messages, of: received.queue) }
@@ -85,7 +86,7 @@ struct QueueMessageRoutes {
             return Self.response(received)
         }
         let wait = LongWait()
-        received = try await wait.run(for: call, in: services.context) { try await receiving(demand) }
+        received = try await wait.run(for: call, in: services.context) { [demand] in try await receiving(demand) }
         if wait.hasClientLeft, !received.messages.isEmpty {
             // If this fails, the messages come back at their deadline.
             _ = try? await services.client.release(received.messages.map(\.receipt), in: received.queue)

@@ -7,6 +7,7 @@ import Wire
 struct QueueRoutes {
     /// The state that can be peeked at beside those of `QueuePage.State`.
     static let readyState = "ready"
+    static let copiedState = "copied"
 
     let services: GatewayServices
 
@@ -140,8 +141,8 @@ struct QueueRoutes {
         let name = try Self.name(call)
         let word = call.query["state"] ?? ""
         let state = QueuePage.State(rawValue: word)
-        guard state != nil || word == Self.readyState else {
-            throw Problem.invalidParameter("state", "expected ready, in_flight, delayed or dead")
+        guard state != nil || word == Self.readyState || word == Self.copiedState else {
+            throw Problem.invalidParameter("state", "expected ready, in_flight, delayed, dead or copied")
         }
         let limit = try call.query.integer("limit", in: 1...limits.pageMax) ?? limits.pageDefault
         let list = PageCursor.List(word)
@@ -156,6 +157,8 @@ struct QueueRoutes {
         var skipped: [(partition: UInt32, reason: String)]?
         if let state {
             page = try await client.peek(name, state, from: start, limit: count)
+        } else if word == Self.copiedState {
+            page = try await QueuePage.copies(of: name, from: start, limit: count, client: client)
         } else {
             let ready = try await ReadyMessages(of: name, from: start, limit: count, client: client)
             (page, skipped) = (ready.page, ready.skipped)
@@ -163,7 +166,7 @@ struct QueueRoutes {
         return Response.object {
             $0.name("items")
             $0.array { writer in
-                for item in page.items { writer.object { $0.members(of: item, state) } }
+                for item in page.items { writer.object { $0.members(of: item, in: word) } }
             }
             $0.member("next_cursor", page.next.map { PageCursor.text(list, Array($0.messageID.utf8)) })
             if let until = page.until { $0.member("until", until.description) }
@@ -248,9 +251,10 @@ extension JSONWriter {
         if queue.isUnattended { member("unattended", true) }
     }
 
-    fileprivate mutating func members(of item: QueuePage.Item, _ state: QueuePage.State?) {
+    fileprivate mutating func members(of item: QueuePage.Item, in list: String) {
+        let state = QueuePage.State(rawValue: list)
         member("id", item.id)
-        member("state", state?.rawValue ?? QueueRoutes.readyState)
+        member("state", list)
         member("attempt", item.attempt)
         if let dueMs = item.dueMs {
             member(state == .delayed ? "deliver_at" : "deadline", Timestamp.rfc3339(milliseconds: dueMs))

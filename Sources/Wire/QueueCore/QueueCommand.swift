@@ -101,8 +101,8 @@ package struct QueueClaim: Hashable, Sendable {
     package var ackWaitMs: UInt64
     /// Whether the receiver has messages of other rounds.
     var hasMessages = false
-    /// Whether it takes successive records of one key from an ordered queue that owns its topic.
-    var takesRuns = false
+    /// Successive records of one key that it takes from an ordered queue.
+    var perKeyMax = 1
 
     package init(token: UInt64, count: Int, bytes: Int, ackWaitMs: UInt64) {
         self.token = token

@@ -30,8 +30,10 @@ package struct QueueDeal: Sendable {
     private var bytes = 0
     /// Hashes of the keys that have an unsettled record before the present one, or one with a worker.
     private var busyKeys: Set<UInt32> = []
-    /// The busy keys whose earlier records have all gone to the current claim, which may therefore take the next one too.
-    private var runKeys: Set<UInt32> = []
+    /// The busy keys whose earlier records have all gone to the current claim, with the number of further ones that it may take.
+    private var runKeys: [UInt32: Int] = [:]
+    /// The old window's entries that the new one does not have yet.
+    private var unvisited = 0
     /// The ready messages that keep failing.
     private var failing: [QueueState.Entry] = []
     /// New records that enter the window even if no claim is left for them.
@@ -53,18 +55,22 @@ package struct QueueDeal: Sendable {
         state.yieldPlaces(logEnd: records.highWatermark, policy, nowMs: nowMs)
         let wasFull = state.window.count >= policy.windowMax
         // A worker may have a later record of a ready message's key: the rest of its run, or one that a redrive has come before.
-        if policy.isOrdered, state.lastShelfID != 0 || policy.ownsTopic && !QueueMutation.queueRunFreesKey.isOn {
+        if policy.isOrdered, state.lastShelfID != 0 || !QueueMutation.queueRunFreesKey.isOn {
             busyKeys = Set(state.window.lazy.filter { $0.isHeld(atMs: nowMs) }.map(\.keyHash))
         }
         window.reserveCapacity(state.window.count + claims[0].count)
-        for entry in state.window { revisit(entry, &state, records) }
+        for (index, entry) in state.window.enumerated() {
+            unvisited = state.window.count - index
+            revisit(entry, &state, records)
+        }
+        unvisited = 0
         serveFailing(&state, records)
         admitNewRecords(&state, records)
         for shelf in state.shelves where shelf.dueMs > nowMs || wasFull && window.count < policy.windowMax {
             nextDueMs = min(nextDueMs ?? .max, shelf.dueMs)
         }
         state.window = window
-        (window, failing, busyKeys, runKeys) = ([], [], [], [])
+        (window, failing, busyKeys, runKeys) = ([], [], [], [:])
     }
 
     private mutating func revisit(_ entry: QueueState.Entry, _ state: inout QueueState, _ records: QueueRecords) {
@@ -87,7 +93,7 @@ package struct QueueDeal: Sendable {
             return keep(entry)
         }
         while hasRoom, entry.count > 0, isDue(entry), !isBlocked(entry, state, records) {
-            if entry.keepsFailing, !runKeys.contains(entry.keyHash) {
+            if entry.keepsFailing, runKeys[entry.keyHash] == nil {
                 failing.append(entry)
                 break
             }
@@ -123,11 +129,11 @@ package struct QueueDeal: Sendable {
             guard let leased else {
                 // The record is gone, so the next deal may find its key free.
                 if entry.count == 0 { nextDueMs = nowMs }
-                runKeys.remove(key)
+                runKeys[key] = nil
                 return
             }
             if leased.dueMs > nowMs { nextDueMs = min(nextDueMs ?? .max, leased.dueMs) }
-            next = runKeys.contains(key) ? window[(index + 1)...].firstIndex { $0.keyHash == key } : nil
+            next = runKeys[key] != nil ? window[(index + 1)...].firstIndex { $0.keyHash == key } : nil
         }
     }
 
@@ -180,7 +186,7 @@ package struct QueueDeal: Sendable {
         entry.isSuspect(policy) && !QueueMutation.queueSuspectSharesBatch.isOn
     }
 
-    private mutating func endClaim() { (current, bytes, runKeys) = (current + 1, 0, []) }
+    private mutating func endClaim() { (current, bytes, runKeys) = (current + 1, 0, [:]) }
 
     private mutating func admitNewRecords(_ state: inout QueueState, _ records: QueueRecords) {
         if state.next < records.firstOffset {
@@ -218,8 +224,14 @@ package struct QueueDeal: Sendable {
 
     private func isBlocked(_ entry: QueueState.Entry, _ state: QueueState, _ records: QueueRecords) -> Bool {
         guard entry.keyHash != 0 else { return false }
-        return busyKeys.contains(entry.keyHash) && !runKeys.contains(entry.keyHash)
+        return busyKeys.contains(entry.keyHash) && !continuesRun(entry)
             || records.shelves.predecessor(of: entry, in: state) != nil
+    }
+
+    /// A message that goes alone would go to another claim. Blocked records share an entry, and each needs a place when it is leased.
+    private func continuesRun(_ entry: QueueState.Entry) -> Bool {
+        runKeys[entry.keyHash] != nil && (!goesAlone(entry) || QueueMutation.queueSuspectSplitsRun.isOn)
+            && (entry.count == 1 || window.count + unvisited < policy.windowMax)
     }
 
     /// Gives an entry's first record to the current claim, and returns its entry for the window.
@@ -235,7 +247,10 @@ package struct QueueDeal: Sendable {
         // Without an ack wait the message is ready at once, also for a client whose clock is behind.
         if claim.ackWaitMs == 0 { (leased.dueMs, nextDueMs) = (0, nowMs) }
         if entry.keepsFailing, !QueueMutation.queueRepeatsStarveNewRecords.isOn { admissionsOwed += 1 }
-        if claim.takesRuns, policy.ownsTopic, entry.keyHash != 0 { runKeys.insert(entry.keyHash) }
+        if claim.perKeyMax > 1, entry.keyHash != 0 {
+            let left = (runKeys[entry.keyHash] ?? claim.perKeyMax) - 1
+            runKeys[entry.keyHash] = left > 0 ? left : nil
+        }
         while handouts.count <= current { handouts.append([]) }
         let delivery = QueueDelivery(offset: item.offset, token: leased.token)
         let earlierMs = entry.attempt > 0 ? QueueToken.deliveredMs(entry.token, nowMs: nowMs) : nil
@@ -251,7 +266,7 @@ package struct QueueDeal: Sendable {
     /// Keeps an entry that this deal has not leased, which ends the run of its key.
     private mutating func keep(_ entry: QueueState.Entry) {
         guard entry.count > 0 else { return }
-        if !runKeys.isEmpty { runKeys.remove(entry.keyHash) }
+        if !runKeys.isEmpty { runKeys[entry.keyHash] = nil }
         append(entry)
     }
 

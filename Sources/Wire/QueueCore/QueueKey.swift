@@ -10,6 +10,8 @@ package enum QueueKey: Hashable, Sendable {
     case letters(queue: String, id: UInt64)
     /// `queue/NAME/ID/loss` is empty, and exists for a while after messages were counted as lost.
     case loss(queue: String, id: UInt64)
+    /// `queue/NAME/ID/drops` holds `QueueDrops`.
+    case drops(queue: String, id: UInt64)
 
     /// The prefix of the registers of all queues.
     package static let prefix = Key.system("queue/")
@@ -21,7 +23,7 @@ package enum QueueKey: Hashable, Sendable {
     package var id: UInt64? {
         switch self {
         case .definition: nil
-        case .state(_, let id, _), .letters(_, let id), .loss(_, let id): id
+        case .state(_, let id, _), .letters(_, let id), .loss(_, let id), .drops(_, let id): id
         }
     }
 
@@ -31,6 +33,7 @@ package enum QueueKey: Hashable, Sendable {
         case .state(let queue, let id, let partition): .system("queue/\(queue)/\(Hex.fixed(id))/\(partition)")
         case .letters(let queue, let id): .system("queue/\(queue)/\(Hex.fixed(id))/letters")
         case .loss(let queue, let id): .system("queue/\(queue)/\(Hex.fixed(id))/loss")
+        case .drops(let queue, let id): .system("queue/\(queue)/\(Hex.fixed(id))/drops")
         }
     }
 
@@ -41,14 +44,16 @@ package enum QueueKey: Hashable, Sendable {
             .map { String(decoding: $0, as: UTF8.self) }
         if parts.count == 2, parts[1] == "definition" {
             self = .definition(queue: parts[0])
-        } else if parts.count == 3, let id = Hex.number(parts[1][...]), let partition = UInt32(parts[2]) {
+            return
+        }
+        guard parts.count == 3, let id = Hex.number(parts[1][...]) else { return nil }
+        switch parts[2] {
+        case "letters": self = .letters(queue: parts[0], id: id)
+        case "loss": self = .loss(queue: parts[0], id: id)
+        case "drops": self = .drops(queue: parts[0], id: id)
+        default:
+            guard let partition = UInt32(parts[2]) else { return nil }
             self = .state(queue: parts[0], id: id, partition: partition)
-        } else if parts.count == 3, let id = Hex.number(parts[1][...]), parts[2] == "letters" {
-            self = .letters(queue: parts[0], id: id)
-        } else if parts.count == 3, let id = Hex.number(parts[1][...]), parts[2] == "loss" {
-            self = .loss(queue: parts[0], id: id)
-        } else {
-            return nil
         }
     }
 }

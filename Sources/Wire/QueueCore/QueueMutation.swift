@@ -74,6 +74,8 @@ package enum QueueMutation: String, CaseIterable, Sendable {
     case queueBusyClientNeverLooks
     /// The first message of a run is delivered again while a worker has the rest.
     case queueRunFreesKey
+    /// A message that must go alone is given to the next claim, although the present one has taken its predecessor.
+    case queueSuspectSplitsRun
 
     #if MUTANTS
         /// The rule that is broken in this task and those that it starts; nil for none.

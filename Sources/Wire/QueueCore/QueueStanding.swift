@@ -66,12 +66,25 @@ extension QueueState {
     package func readyMessages(
         from start: Offset, limit: Int, _ policy: QueuePolicy, loaded: QueueShelves, nowMs: UInt64
     ) -> [QueueSighting] {
-        let waiting = (window + shelves.flatMap { loaded[$0] }).filter { entry in
-            entry.end > start && !entry.isSpent(policy) && (entry.phase == .blocked || entry.dueMs <= nowMs)
+        messages(in: start..<Offset.max, limit: limit, loaded: loaded, nowMs: nowMs) {
+            !$0.isSpent(policy) && ($0.phase == .blocked || $0.dueMs <= nowMs)
         }
+    }
+
+    /// Returns up to `limit` unsettled messages that have copies, by offset.
+    package func copiedMessages(in offsets: Range<Offset>, limit: Int, loaded: QueueShelves, nowMs: UInt64)
+        -> [QueueSighting]
+    {
+        messages(in: offsets, limit: limit, loaded: loaded, nowMs: nowMs) { $0.hasCopy(atMs: nowMs) }
+    }
+
+    private func messages(
+        in range: Range<Offset>, limit: Int, loaded: QueueShelves, nowMs: UInt64, where isWanted: (Entry) -> Bool
+    ) -> [QueueSighting] {
+        let wanted = (window + shelves.flatMap { loaded[$0] }).filter { $0.end > range.lowerBound && isWanted($0) }
         var messages: [QueueSighting] = []
-        for entry in waiting.sorted(by: { $0.offset < $1.offset }) where messages.count < limit {
-            let offsets = (max(start, entry.offset)..<entry.end).prefix(limit - messages.count)
+        for entry in wanted.sorted(by: { $0.offset < $1.offset }) where messages.count < limit {
+            let offsets = (entry.offset..<entry.end).clamped(to: range).prefix(limit - messages.count)
             messages += offsets.map { entry.sighting(at: $0, nowMs: nowMs) }
         }
         return messages

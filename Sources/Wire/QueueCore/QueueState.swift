@@ -100,7 +100,7 @@ package struct QueueState: Hashable, Sendable {
     var lastShelfID: UInt64 = 0
     /// The last cut of the log that the state has followed, as `LogCuts.epoch`, and when it did so.
     package internal(set) var cutEpoch: LogEpoch = 0
-    var rewoundMs: UInt64 = 0
+    package internal(set) var rewoundMs: UInt64 = 0
     private(set) var reasons: [Offset: String] = [:]
     private var reasonBytes = 0
 

@@ -27,6 +27,8 @@ import Wire
             }
             expected["contains=Needle"] = []
             expected["since=4000000000"] = []
+            expected["before=1000000000"] = []
+            expected["before=4000000000"] = expected[""]
             for (query, ids) in expected {
                 let found = try await gateway.pages("/topics/t/search?limit=37&\(query)")
                 #expect(found.count == ids.count && Set(found) == ids, "\(query)")
@@ -104,6 +106,23 @@ import Wire
             }
             #expect(try await gateway.get("/queues?topic=t").texts("name") == ["late", "q"])
             #expect(try await gateway.get("/queues?topic=other").texts("name").isEmpty)
+        }
+    }
+
+    @Test func `a receive takes up to max_per_key messages of a key, and holds that key`() async throws {
+        try await RealGateway.with { gateway in
+            _ = try await gateway.client.topic("t", creating: TopicConfiguration(partitions: 1))
+            try await gateway.client.publish("t", "aabaa".utf8.map { Record(key: [$0], value: [0x31], timestampMs: 1) })
+            _ = try await gateway.call("PUT /queues/q", #"{"topic":"t","ordered":true,"ack_wait_sec":600}"#)
+            for count in [0, 1_001] {
+                let refusal = try await gateway.call("POST /queues/q/receive", #"{"max_per_key":\#(count)}"#)
+                #expect(refusal.status == "422" && refusal.text.contains("1 to 1000"), "\(refusal.text)")
+            }
+            for ids in [["0@0", "0@1", "0@2", "0@3"], []] {
+                let received = try await gateway.call("POST /receive", #"{"queues":["q"],"max":9,"max_per_key":3}"#)
+                #expect(received.body?.texts("id", in: "messages") == ids)
+            }
+            #expect(try await gateway.get("/queues/q/messages/0@4").text("state") == "blocked")
         }
     }
 

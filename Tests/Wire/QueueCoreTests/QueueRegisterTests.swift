@@ -12,7 +12,7 @@ import Wire
         var nowMs: UInt64 = 1_000
         var token: UInt64 = 0
         var letters: [QueueLetter] = []
-        var takesRuns = false
+        var perKeyMax = 1
 
         /// Each character is the key of a record; `-` is a record without a key, and a space is a gap of compaction.
         init(_ log: String, attemptsMax: UInt16 = 3, isOrdered: Bool = false) {
@@ -27,7 +27,7 @@ import Wire
         mutating func plan(_ commands: [QueueCommand] = [], counts: [Int] = []) -> QueueRound {
             let claims = counts.enumerated().map {
                 var claim = QueueClaim(token: token + 1 + UInt64($0), count: $1, bytes: 1 << 20, ackWaitMs: 100)
-                claim.takesRuns = takesRuns
+                claim.perKeyMax = perKeyMax
                 return claim
             }
             token += UInt64(counts.count)
@@ -176,7 +176,7 @@ import Wire
 
     @Test func `a receive takes a run of a key, which stays blocked until none of the run is in flight`() throws {
         var partition = Partition("aabaaa", attemptsMax: 99, isOrdered: true)
-        (partition.policy.ownsTopic, partition.takesRuns) = (true, true)
+        (partition.policy.ownsTopic, partition.perKeyMax) = (true, 10)
         #expect(partition.plan(counts: [2, 9]).deal.handouts.map { $0.map(\.delivery.offset) } == [[0, 1], [2]])
         #expect(try partition.receive(4) == ["0#1", "1#1", "2#1", "3#1"])
         try partition.settle(.changeVisibility(ms: 0), 0, token: 3)
@@ -189,7 +189,7 @@ import Wire
                 try partition.receive() == ["0#\(attempt)", "3#\(attempt)", "4#\(attempt - 1)", "5#\(attempt - 1)"])
         }
         partition.nowMs += 100
-        partition.takesRuns = false
+        partition.perKeyMax = 1
         #expect(try partition.receive() == ["0#7"])
     }
 
@@ -199,10 +199,10 @@ import Wire
         var random = SplitMix64(seed: seed)
         let keys = (0..<40).map { _ in Array("abcd--")[Int(random.next() % 6)] }
         var partition = Partition(String(keys), attemptsMax: .max, isOrdered: true)
-        partition.policy.ownsTopic = true
+        partition.policy.ownsTopic = seed.isMultiple(of: 2)
         var (open, seen) = (Array(Offset(0)..<40), Set<Offset>())
-        for _ in 0..<600 {
-            partition.takesRuns = random.next().isMultiple(of: 2)
+        for _ in 0..<1_500 {
+            partition.perKeyMax = 1 + Int(random.next() % 4)
             let before = partition.register.state.window.filter { $0.isHeld(atMs: partition.nowMs) }.map(\.offset)
             let round = partition.plan(counts: [1 + Int(random.next() % 4), 1])
             try partition.confirm(round)
@@ -214,7 +214,7 @@ import Wire
                     #expect(
                         earlier == batch[..<place].filter(sameKey.contains) && !before.contains(where: sameKey.contains)
                     )
-                    #expect(partition.takesRuns || earlier.isEmpty)
+                    #expect(earlier.count < partition.perKeyMax)
                 }
                 seen.formUnion(batch)
             }
@@ -227,6 +227,15 @@ import Wire
             partition.nowMs += random.next() % 150
         }
         #expect(seen.count == 40 && open.allSatisfy { keys[Int($0)] == "-" })
+    }
+
+    @Test func `runs of blocked records stay within the window`() throws {
+        var partition = Partition("abc".map { String(repeating: $0, count: 50) }.joined(), isOrdered: true)
+        partition.policy.windowMax = 20
+        #expect(try partition.receive() == ["0#1", "50#1", "100#1"])
+        for offset: Offset in [0, 50, 100] { try partition.settle(.ack, offset, token: 1) }
+        partition.perKeyMax = 100
+        #expect(try partition.receive() == (Array(1...17) + [51, 101]).map { "\($0)#1" })
     }
 
     @Test func `a full window admits a record for each settled message`() throws {

@@ -108,7 +108,7 @@ struct TokenCommand: AsyncParsableCommand {
 
     struct Rotate: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "rotate", abstract: "Give a token a new text and access key, and print them once.",
+            commandName: "rotate", abstract: "Give a token a new secret and access key, and print them once.",
             discussion: "Its name and rights stay, and its lifetime starts again. After a leak, give --overlap 0s.")
 
         @Argument(help: "Its name.") var name: String

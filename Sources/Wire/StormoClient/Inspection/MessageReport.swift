@@ -14,6 +14,11 @@ package struct MessageReport: Sendable {
         case beforeStart = "before_start"
     }
 
+    /// How a settled message has left the queue. The raw values appear in the HTTP API.
+    package enum Outcome: String, CaseIterable, Sendable {
+        case acknowledged, purged, skipped, unknown
+    }
+
     /// The message's latest record in the dead-letter topic.
     package struct Letter: Sendable {
         package let topic: String
@@ -27,6 +32,9 @@ package struct MessageReport: Sendable {
     package let position: RecordPosition
     package let topic: String
     package fileprivate(set) var state = State.settled
+    package fileprivate(set) var outcome = Outcome.unknown
+    /// When its purge, or the seek that skipped it, began.
+    package fileprivate(set) var droppedMs: UInt64?
     /// Nil if neither the topic, nor a copy, nor a dead letter has it.
     package fileprivate(set) var record: Record?
     /// Nil if the topic has removed the record.
@@ -73,9 +81,7 @@ extension MessageReport {
         (reason, recordsAhead) = (standing.reason, standing.recordsAhead)
         predecessor = standing.predecessor.map { RecordPosition(partition: position.partition, offset: $0) }
         guard state != .settled else {
-            if stored.dead > 0 { try await findLetter(in: queue) }
-            let start = queue.definition.initialState(of: position.partition).next
-            if letter == nil, offset < start { state = .beforeStart }
+            try await explainSettlement(in: queue, stored, firstOffset: log.firstOffset)
             return
         }
         attempt = standing.sighting?.attempt ?? 0
@@ -101,33 +107,41 @@ extension MessageReport {
         }
     }
 
-    private mutating func findLetter(in queue: OpenQueue) async throws(ClientError) {
-        let (client, definition, wanted) = (queue.client, queue.definition, position)
-        guard let letters = try await client.surveyTopic(definition.deadLetterTopic)?.topic else { return }
-        var search = RecordSearch(letters, client: client, key: record?.key)
-        if let publishedMs { await search.exclude(beforeMs: publishedMs - min(publishedMs, Self.clockMarginMs)) }
-        await search.run(limit: 1) { record in
-            guard let origin = DeadLetter(record) else { return false }
-            return origin.position == wanted && origin.group == queue.name && origin.topic == definition.topic
+    /// A state forgets why it has settled a message, so a message counts as acknowledged once every other end is ruled out.
+    private mutating func explainSettlement(in queue: OpenQueue, _ stored: QueueState, firstOffset: Offset)
+        async throws(ClientError)
+    {
+        let (partition, offset) = (position.partition, position.offset)
+        let isCompacted = queue.topic.configuration.cleanup != .delete || offset >= firstOffset
+        var hasOtherEnd = record == nil && (stored.lost > 0 || isCompacted)
+        let lookup = LetterLookup(queue: queue, position: position, record: record, publishedMs: publishedMs)
+        let finding = try await lookup.find(deadCount: stored.dead)
+        // The ledger is written before a removal, so it is read after the state and the letters.
+        let drops = try await queue.ledger.read()
+        switch finding {
+        case .letter(let found, let origin, let original):
+            (letter, reason, record) = (found, origin.reason, record ?? original)
+            if found.isOpen { (state, attempt) = (.dead, origin.attempts) }
+            hasOtherEnd = hasOtherEnd || found.storedMs <= (drops?.discardedMs ?? 0) + Self.clockMarginMs
+        case .unsearched: (isLetterUnknown, hasOtherEnd) = (true, true)
+        case .removed: hasOtherEnd = true
+        case .absent: break
         }
-        guard let match = search.matches.first, let origin = DeadLetter(match.record) else {
-            isLetterUnknown = search.next != nil || !search.skipped.isEmpty
+        let start = queue.definition.initialState(of: partition).next
+        if letter == nil, offset < start, drops?.wasRewound(to: offset, in: partition) != true { state = .beforeStart }
+        guard state == .settled, let drops else { return }
+        guard let drop = drops.drop(of: offset, in: partition) else {
+            if !hasOtherEnd { outcome = .acknowledged }
             return
         }
-        var closed = ClosedLetters()
-        if let stored = try await client.get(QueueKey.letters(queue: queue.name, id: definition.id).key) {
-            do { closed = try ClosedLetters(stored.value) } catch { throw QueueDirectory.unreadable(queue.name, error) }
-        }
-        try await closed.follow(letters, client: client)
-        let place = match.position
-        let isOpen = closed.firstOpen(from: place.offset, in: place.partition) == place.offset
-        letter = Letter(topic: letters.name, position: place, storedMs: match.appendedMs, isOpen: isOpen)
-        (reason, record) = (origin.reason, record ?? DeadLetter.original(of: match.record))
-        if isOpen { (state, attempt) = (.dead, origin.attempts) }
+        // After an unclean election or a salvage, another record has the dropped one's offset.
+        let cutMs = stored.rewoundMs > 0 ? queue.client.timeOfDayMs(ofClusterMs: stored.rewoundMs) : 0
+        guard drop.cause != .unknown, max(cutMs, publishedMs ?? 0) <= drop.atMs + Self.clockMarginMs else { return }
+        (outcome, droppedMs) = (drop.cause == .purge ? .purged : .skipped, drop.atMs)
     }
 
-    /// How much earlier than its record a letter can seem to be appended, by the clock of another primary.
-    private static let clockMarginMs: UInt64 = 60_000
+    /// How far the times of a client and a primary may differ.
+    private static let clockMarginMs: UInt64 = 2_000
 }
 
 extension QueuePartition {

@@ -93,13 +93,23 @@ package struct RecordSearch: Sendable {
 
     /// Leaves out the records that were appended before a time of day.
     package mutating func exclude(beforeMs sinceMs: UInt64) async {
+        for (index, offset) in await offsets(atMs: sinceMs) { floors[index] = max(floors[index], offset) }
+    }
+
+    /// Leaves out the records that were appended at a time of day or after it.
+    package mutating func exclude(fromMs endMs: UInt64) async {
+        for (index, offset) in await offsets(atMs: endMs) { cursor.ends[index] = min(cursor.ends[index], offset) }
+    }
+
+    /// Returns each open partition's first offset from a time of day on, and skips the partitions that do not tell it.
+    private mutating func offsets(atMs timeMs: UInt64) async -> [(index: Int, offset: Offset)] {
         let (client, name) = (client, topic.name)
         let open = cursor.ends.indices.filter(isOpen)
         let found: [Offset?] = await pipelined(open, inFlightMax: QueueLimits.requestsAtOnceMax) { index in
-            try? await client.find(name, partition: UInt32(index), .time(sinceMs)).offset
+            try? await client.find(name, partition: UInt32(index), .time(timeMs)).offset
         }
-        for case (let index, let offset?) in zip(open, found) { floors[index] = max(floors[index], offset) }
         for (index, offset) in zip(open, found) where offset == nil { skip(index, "its primary did not respond") }
+        return zip(open, found).compactMap { index, offset in offset.map { (index, $0) } }
     }
 
     /// Searches until it has `limit` matches or has reached its bounds. `pacer` spreads the load over time.

@@ -14,6 +14,9 @@ extension StoredFormat {
     /// A seek by an older program would drop the messages that only their copies hold.
     static let copiedLaggards = StoredFormat(
         "copies of failing jobs", feature: .sixthRelease, roles: [.node, .gateway, .tool, .agent])
+    /// An older program would deliver a key's first message again while a worker has the rest of its run.
+    static let keyRuns = StoredFormat(
+        "several messages of one key in flight", feature: .sixthRelease, roles: [.gateway, .tool, .agent])
 }
 
 extension StormoClient {
@@ -51,6 +54,8 @@ struct OpenQueue: Sendable {
         (running.cuts, running.policy.restoredMs) = (past.cuts, past.restoredMs)
         return running
     }
+
+    var ledger: DropLedger { DropLedger(client: client, name: name, definition: definition) }
 
     func partition(_ index: UInt32) -> QueuePartition {
         QueuePartition(client: client, name: name, definition: definition, index: index)

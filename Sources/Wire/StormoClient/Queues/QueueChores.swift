@@ -92,7 +92,9 @@ struct QueueChores {
                 topic: partition.definition.topic, position: position, group: partition.name, attempts: letter.attempts,
                 reason: reason
             ).record(of: original)
-            if record.encodedCount <= WireLimits.recordBytesMax { return record }
+            if record.encodedCount <= WireLimits.recordBytesMax {
+                return DeadLetter.adding(partition.definition.topicID, to: record)
+            }
         }
         partition.client.router.engine.logger.warning(
             "the dead letter of message \(position.messageID) of queue '\(partition.name)' has no room for its origin")

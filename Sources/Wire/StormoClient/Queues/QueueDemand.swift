@@ -4,8 +4,8 @@ package struct QueueDemand: Sendable {
     /// 0 for a receive that does not wait.
     package fileprivate(set) var waitMs: UInt64
     let ackWaitMs: UInt64?
-    /// Whether an ordered queue that owns its topic may return successive messages of one key, as SQS does.
-    package var takesRuns = false
+    /// Successive messages of one key that an ordered queue may return.
+    package var perKeyMax = 1
 
     /// Throws for the first argument that is out of range for every queue.
     package init(max: Int, waitMs: UInt64, ackWaitMs: UInt64?) throws(QueueError) {

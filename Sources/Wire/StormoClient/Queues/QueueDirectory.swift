@@ -73,6 +73,7 @@ struct QueueDirectory: Sendable {
             do throws(ClientError) {
                 if definition.isExtended { try await client.requireManagedQueues() }
                 try await QueueLetters.closeEarlierLetters(of: name, definition, client: client)
+                try await DropLedger(client: client, name: name, definition: definition).create()
                 let key = QueueKey.definition(queue: name).key
                 guard try await client.compareAndSet(key, definition.encoded, if: .absent).applied else { continue }
                 guard wanted.ownsTopic else { return (definition, true) }
@@ -157,6 +158,8 @@ struct QueueDirectory: Sendable {
             next.ownership.modifiedMs = client.timeOfDayMs
             let answer = try await inCluster { () throws(ClientError) in
                 if next.isExtended { try await client.requireManagedQueues() }
+                // Letters in the previous topic can no longer be found.
+                if next.deadLetterTopic != queue.definition.deadLetterTopic { try await queue.ledger.forgetOutcomes() }
                 return try await client.compareAndSet(
                     QueueKey.definition(queue: name).key, next.encoded, if: .version(queue.version))
             }
@@ -234,11 +237,17 @@ struct QueueDirectory: Sendable {
         let (id, topic, ownsTopic) = (queue.definition.id, queue.topic, queue.definition.policy.ownsTopic)
         do throws(QueueError) {
             if ownsTopic { try await OwnedTopic(client: client, name: topic.name).cancelDelayedRecords(of: topic.id) }
-            let ends = try await find(.latest, in: topic.partitions.map(\.index), of: topic).map(\.offset)
+            let ends = try await find(.latest, in: topic.partitions.map(\.index), of: topic)
             if ownsTopic { try await countPurge(of: name, id: id) }
-            try await client.router.queues.withEngine(of: name, client: client) { engine throws(QueueError) in
-                guard engine.id == id else { throw .unknownQueue(name) }
-                try await engine.purge(ends: ends)
+            try await queue.ledger.record(.purge, before: ends) { () throws(QueueError) -> [QueueState] in
+                try await client.router.queues.withEngine(of: name, client: client) { engine throws(QueueError) in
+                    guard engine.id == id else { throw .unknownQueue(name) }
+                    try await engine.purge(ends: ends.map(\.offset))
+                }
+                let states = try? await pipelined(ends, inFlightMax: QueueLimits.requestsAtOnceMax) {
+                    end throws(ClientError) in try await queue.partition(end.partition).state()
+                }
+                return states ?? []
             }
         } catch {
             // The engine knows whether it has purged some partitions. Only an owned topic has steps before that.
@@ -274,21 +283,25 @@ struct QueueDirectory: Sendable {
                 try await client.router.find(topic.name, partition: index, place, incarnation: topic.id)
             }
         }
-        return try await Array(zip(partitions, answers)).mapConcurrently { answer throws(QueueError) in
-            let (index, found) = answer
-            var policy = definition.policy
-            policy.copyLaggards(in: topic.configuration)
+        let moves = zip(partitions, answers).map { index, found -> (target: RecordPosition, copiesFrom: Offset) in
             // A restored log begins with a gap in place of the freed records.
             let gapEnd = origin?.ancestors.first?.offsets.dropFirst(Int(index)).first?.lowerBound ?? 0
             let first = max(found.firstOffset, min(gapEnd, found.highWatermark))
-            let isAtStart = policy.ownsTopic && found.offset <= first
+            let isAtStart = definition.policy.ownsTopic && found.offset <= first
             let (offset, start) = isAtStart ? (first, Self.start(of: place, before: found)) : (found.offset, nil)
-            try await updateState(of: name, definition, index) {
-                $0.follow(queue.past.cuts[index] ?? LogCuts(), nowMs: client.router.nowMs)
-                $0.seek(to: offset, keepingCopiesFrom: start ?? offset, policy)
-            }
-            return RecordPosition(partition: index, offset: offset)
+            return (RecordPosition(partition: index, offset: offset), start ?? offset)
         }
+        try await queue.ledger.record(.seek, before: moves.map(\.target)) { () throws(QueueError) -> [QueueState] in
+            try await moves.mapConcurrently { move throws(QueueError) -> QueueState in
+                var policy = definition.policy
+                policy.copyLaggards(in: topic.configuration)
+                return try await updateState(of: name, definition, move.target.partition) {
+                    $0.follow(queue.past.cuts[move.target.partition] ?? LogCuts(), nowMs: client.router.nowMs)
+                    $0.seek(to: move.target.offset, keepingCopiesFrom: move.copiesFrom, policy)
+                }
+            }
+        }
+        return moves.map(\.target)
     }
 
     /// The offset that a seek asks for if it ends at the start of an owned log, which may have been freed past unsettled messages.
@@ -374,9 +387,10 @@ struct QueueDirectory: Sendable {
     }
 
     /// Changes a state by compare-and-set. An unknown outcome is thrown, since a repeated seek would deliver messages once more.
+    @discardableResult
     private func updateState(
         of name: String, _ definition: QueueDefinition, _ partition: UInt32, _ change: (inout QueueState) -> Void
-    ) async throws(QueueError) {
+    ) async throws(QueueError) -> QueueState {
         let key = QueueKey.state(queue: name, id: definition.id, partition: partition).key
         var found = try await inCluster { () throws(ClientError) in try await client.get(key) }
         // Enough tries to meet the pause of a client that writes without a break.
@@ -390,9 +404,11 @@ struct QueueDirectory: Sendable {
                 try await client.compareAndSet(key, state.encoded, if: condition)
             }
             if answer.applied {
-                guard state.lost > lost else { return }
-                return await QueuePartition(client: client, name: name, definition: definition, index: partition)
-                    .reportLoss()
+                if state.lost > lost {
+                    await QueuePartition(client: client, name: name, definition: definition, index: partition)
+                        .reportLoss()
+                }
+                return state
             }
             found = VersionedValue(answer.current)
             guard found != nil else { throw .unknownQueue(name) }

@@ -58,6 +58,7 @@ actor QueueEngine {
         if let ackWaitMs = demand.ackWaitMs {
             try QueueLimits.check(ackWaitMs: ackWaitMs, ownsTopic: queue.definition.policy.ownsTopic)
         }
+        let perKeyMax = await permittedPerKey(demand.perKeyMax)
         guard !Task.isCancelled else { throw .cancelled }
         let number = try admit(waiting: receives.count, "receives")
         var ack: (input: QueueScheduler.Input, result: AsyncStream<Result<[Int], QueueFault>>)?
@@ -76,7 +77,7 @@ actor QueueEngine {
                 handle(
                     .receive(
                         number, max: demand.max, waitMs: demand.waitMs, ackWaitMs: demand.ackWaitMs,
-                        takesRuns: demand.takesRuns),
+                        perKeyMax: perKeyMax),
                     with: ack?.input)
             }
         } onCancel: {
@@ -95,6 +96,12 @@ actor QueueEngine {
             release(messages)
             throw explain(error)
         }
+    }
+
+    /// Every release with owning queues knows their runs.
+    private func permittedPerKey(_ wanted: Int) async -> Int {
+        guard wanted > 1, queue.definition.policy.isOrdered, !queue.definition.policy.ownsTopic else { return wanted }
+        return (try? await client.require(.keyRuns)) == nil ? 1 : wanted
     }
 
     /// Applies a verdict, waits for the dead letters and copies that follow from it, and returns the stale receipts.
@@ -408,7 +415,7 @@ actor QueueEngine {
             switch QueueKey(entry.key) {
             case .state(_, id, let partition): await observe(.version(entry.version), in: partition)
             case .definition: hasChanged = hasChanged || entry.version > queue.version
-            case .state, .letters, .loss: break
+            case .state, .letters, .loss, .drops: break
             // The topic's register.
             case nil: hasChanged = true
             }

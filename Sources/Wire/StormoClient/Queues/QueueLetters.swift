@@ -91,6 +91,10 @@ struct QueueLetters {
         }
     }
 
+    func isOpen(_ letter: RecordPosition) -> Bool {
+        closed.firstOpen(from: letter.offset, in: letter.partition) == letter.offset
+    }
+
     /// The offsets that each partition has now.
     private func logs() async throws(ClientError) -> [(UInt32, Range<Offset>)] {
         guard let topic else { return [] }
@@ -170,6 +174,7 @@ struct QueueLetters {
         }
         let logs = try await inCluster { () throws(ClientError) in try await self.logs() }
         let until = until ?? DeadLetterBound(topic: topic?.id, ends: logs.map(\.1.upperBound))
+        if action == .discard { try await queue.ledger.recordDiscard() }
         var isAnyLeft = false
         for (partition, log) in logs {
             var (rest, closedFrom) = (log.clamped(to: 0..<until.end(of: partition, in: topic?.id)), Offset(0))

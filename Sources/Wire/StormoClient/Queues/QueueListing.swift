@@ -204,6 +204,7 @@ struct QueueListing: Sendable {
                 case .definition(let queue): definitions.append((queue, try QueueDefinition(bytes)))
                 case .letters(_, let id): letters[id] = try ClosedLetters(bytes)
                 case .loss(_, let id): losses.insert(id)
+                case .drops: break
                 case .state(_, let id, let partition): states[id, default: [:]][partition] = try QueueState(bytes)
                 }
             } catch { throw QueueDirectory.unreadable(queue(of: item.key), error) }

@@ -49,6 +49,44 @@ public struct QueuePage: Sendable {
         bytes += item.record?.encodedCount ?? 0
     }
 
+    /// Returns a page of the unsettled messages that only their copies hold.
+    package static func copies(of name: String, from start: RecordPosition?, limit: Int, client: StormoClient)
+        async throws(QueueError) -> QueuePage
+    {
+        let queue = try await OpenQueue(name, client: client)
+        return try await inCluster { () throws(ClientError) -> QueuePage in
+            var page = QueuePage(limit: limit)
+            try await page.fillWithCopies(of: queue, from: start ?? RecordPosition(partition: 0, offset: 0))
+            return page
+        }
+    }
+
+    private mutating func fillWithCopies(of queue: OpenQueue, from start: RecordPosition) async throws(ClientError) {
+        let logs = try await queue.client.offsets(of: queue.topic)
+        // A restored log begins with a gap in place of the removed records.
+        let saved = try await queue.client.origin(of: queue.topic)?.ancestors.first?.offsets ?? []
+        for (index, log) in logs.enumerated().dropFirst(Int(start.partition)) {
+            let first = index == start.partition ? start.offset : 0
+            let end = max(log.lowerBound, saved.dropFirst(index).first?.lowerBound ?? 0)
+            guard first < end else { continue }
+            let partition = queue.partition(UInt32(index))
+            let state = try await partition.state()
+            var cache = try await partition.shelves(of: state)
+            let nowMs = queue.client.router.nowMs
+            for message in state.copiedMessages(in: first..<end, limit: limit + 1, loaded: cache.shelves, nowMs: nowMs)
+            {
+                let position = RecordPosition(partition: partition.index, offset: message.offset)
+                guard !isFull else {
+                    next = position
+                    return
+                }
+                let record = try await partition.record(
+                    at: message.offset, copyExpiryMs: message.copyExpiryMs, cache: &cache)
+                add(Item(position: position, record: record, attempt: message.attempt))
+            }
+        }
+    }
+
     /// Adds a queue's messages in flight, or its delayed ones.
     mutating func fill(with wanted: State, of queue: OpenQueue, from start: RecordPosition) async throws(ClientError) {
         for index in queue.topic.partitions.map(\.index) where index >= start.partition {

@@ -16,6 +16,7 @@ struct QueueSweep: Sendable {
         do throws(ClientError) {
             try await deleteCopies(nowMs: nowMs)
             try await LetterTopic(of: name, definition, client: client)?.expireLetters(nowMs: nowMs)
+            try await DropLedger(client: client, name: name, definition: definition).adopt()
         } catch { client.router.engine.logger.info("old copies or letters of queue '\(name)' are left: \(error)") }
     }
 

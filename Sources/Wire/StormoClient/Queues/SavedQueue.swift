@@ -21,6 +21,7 @@ package struct SavedQueue: Sendable {
     private var states: [UInt32: QueueState] = [:]
     private var attachments: [UInt32: [(QueueAttachment, [UInt8])]] = [:]
     private var closedLetters: [UInt8]?
+    private var drops: [UInt8]?
 
     package var topic: String { definition.topic }
     /// Whether the restored queue deletes the settled records of its topic.
@@ -33,7 +34,9 @@ package struct SavedQueue: Sendable {
     /// Returns the name of the queue to which a register or an attachment belongs; nil for any other key.
     package static func name(of key: Key) -> String? {
         switch QueueKey(key) {
-        case .definition(let queue), .state(let queue, _, _), .letters(let queue, _), .loss(let queue, _): queue
+        case .definition(let queue), .state(let queue, _, _), .letters(let queue, _), .loss(let queue, _),
+            .drops(let queue, _):
+            queue
         case nil: QueueAttachment.Address(key)?.queue
         }
     }
@@ -46,6 +49,8 @@ package struct SavedQueue: Sendable {
         do throws(WireError) {
             definition = try QueueDefinition(bytes)
             closedLetters = registers[QueueKey.letters(queue: name, id: definition.id).key]
+            // Under another name the queue has none of its dead letters, so its earlier outcomes are unknown.
+            if target == name { drops = registers[QueueKey.drops(queue: name, id: definition.id).key] }
             for (key, bytes) in registers {
                 if let address = QueueAttachment.Address(key), address.queue == name, address.id == definition.id {
                     attachments[address.partition, default: []].append((address.attachment, bytes))
@@ -113,6 +118,7 @@ package struct SavedQueue: Sendable {
             if let closedLetters {
                 try await client.put(QueueKey.letters(queue: target, id: definition.id).key, closedLetters)
             }
+            if let drops { try await client.put(QueueKey.drops(queue: target, id: definition.id).key, drops) }
             return try await client.compareAndSet(
                 QueueKey.definition(queue: target).key, attached.encoded, if: condition)
         }

@@ -38,6 +38,7 @@ public struct DeadLetter: Sendable, Hashable {
     // Names of the headers.
     private static let prefix = "dead-letter-"
     private static let names = ["topic", "partition", "offset", "group", "attempts", "reason"].map { prefix + $0 }
+    private static let topicIDName = prefix + "topic-id"
     /// Bytes of a reason: enough for a message, too few for a page of a stack.
     private static let reasonBytesMax = 1_024
 
@@ -79,6 +80,19 @@ public struct DeadLetter: Sendable, Hashable {
         self.init(
             topic: topic, position: RecordPosition(partition: partition, offset: offset), group: group,
             attempts: attempts, reason: values[5] ?? "")
+    }
+
+    /// Adds the id of the origin's topic to a dead letter, unless that would displace anything.
+    static func adding(_ topic: TopicID?, to letter: Record) -> Record {
+        guard let topic, letter.headers.count < WireLimits.recordHeadersMax else { return letter }
+        var marked = letter
+        marked.headers.append(Record.Header(name: topicIDName, value: Array(Hex.fixed(topic.rawValue).utf8)))
+        return marked.encodedCount <= WireLimits.recordBytesMax ? marked : letter
+    }
+
+    static func topicID(of letter: Record) -> TopicID? {
+        let header = letter.headers.first { $0.name == topicIDName }
+        return header.flatMap { Hex.number(String(decoding: $0.value, as: UTF8.self)[...]) }.map { TopicID($0) }
     }
 
     /// The record as it was before it became a dead letter.

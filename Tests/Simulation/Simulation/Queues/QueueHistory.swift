@@ -15,6 +15,7 @@ struct QueueHistory {
         let id: QueueDelivery
         let attempt: Int
         let planned: Moment
+        let receive: UInt64
         /// The messages of its receive.
         let batch: Int
     }
@@ -38,8 +39,6 @@ struct QueueHistory {
     var redrives: [Offset: (stamp: UInt64, isDone: Bool)] = [:]
     /// Messages whose record was in the log when a nack with a delay was confirmed.
     var delayed: Set<Offset> = []
-    /// Messages that a receive may take together with the previous one of their key.
-    var runs: Set<Offset> = []
 
     /// Returns the broken promises. `skewMs` is how far the clocks of two gateways may differ. Records from `limitedEnd` on
     /// came after the limit of attempts was lifted.
@@ -82,15 +81,10 @@ struct QueueHistory {
             failures.append(message.failure("redrives", "is not delivered after its redrive"))
         }
         guard plan.policy.isOrdered else { return failures }
-        for (index, message) in messages.enumerated() where !runs.contains(message.offset) {
-            guard let key = log.keys[index], let first = message.deliveries.first?.planned.stamp else { continue }
-            for earlier in messages[..<index] where log.keys[Int(earlier.offset)] == key {
-                guard
-                    !earlier.mayBeOver(before: first)
-                        || earlier.deliveries.contains(where: { $0.planned.stamp >= first })
-                else { continue }
-                failures.append(
-                    message.failure("key order", "is delivered before \(earlier.offset) of its key is settled"))
+        for (index, message) in messages.enumerated() {
+            guard let key = log.keys[index] else { continue }
+            failures += messages[..<index].filter { log.keys[Int($0.offset)] == key }.compactMap {
+                message.orderFailure(after: $0)
             }
         }
         return failures
@@ -143,6 +137,23 @@ struct QueueHistory {
                 }
             }
             return moment.ms < sinceMs + leaseMs && moment.ms < runMs.map { delivery.planned.ms + $0 } ?? .max
+        }
+
+        /// A message comes after an earlier one of its key, or in the same receive. Two receives never hold both.
+        func orderFailure(after earlier: Message) -> Failure? {
+            for delivery in deliveries {
+                let stamp = delivery.planned.stamp
+                let isInRun = earlier.deliveries.contains { $0.receive == delivery.receive }
+                let repeats = earlier.deliveries.filter { $0.planned.stamp >= stamp && $0.receive != delivery.receive }
+                guard isInRun || earlier.mayBeOver(before: stamp) && repeats.isEmpty else {
+                    return failure("key order", "is delivered before \(earlier.offset) of its key is settled")
+                }
+                if repeats.contains(where: { isHeld(delivery, at: $0.planned) && !mayBeOver(before: $0.planned.stamp) })
+                {
+                    return failure("runs", "is with a worker while another receive gets \(earlier.offset) of its key")
+                }
+            }
+            return nil
         }
 
         func deliveryFailures(_ policy: QueuePolicy, isLimited: Bool) -> [Failure] {

@@ -15,6 +15,8 @@ struct QueuePlan: Sendable {
     var workers = 4
     /// Messages of one receive, at most.
     var batchMax = 3
+    /// Those of one key among them.
+    var perKeyMax = 1
     var keys = 4
     /// Records that are published while the faults last, at most.
     var recordsMax = 100
@@ -69,6 +71,7 @@ extension Scenario {
         }
         plan.policy.ownsTopic = plan.cleanup != .compaction && dice.chance(0.35)
         if plan.policy.ownsTopic, plan.cleanup == .none, dice.chance(0.7) { plan.policy.lagMin = dice.pick(1...4) }
+        if plan.policy.isOrdered, dice.chance(0.5) { plan.perKeyMax = dice.pick(2...6) }
         queues = plan
     }
 }

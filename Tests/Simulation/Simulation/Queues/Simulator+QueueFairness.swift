@@ -22,15 +22,14 @@ extension Simulator {
 
     /// The first message of a run returns while its worker has the second. Returns whether the queue is empty afterwards.
     private func checkRun(through gateway: Int, _ plan: QueuePlan) -> Bool {
-        guard plan.policy.isOrdered, plan.policy.ownsTopic else { return true }
+        guard plan.policy.isOrdered else { return true }
         for _ in 0..<2 { queues.log.append(key: [200]) }
-        queues.history.runs.insert(queues.log.end - 1)
-        let run = receive(2, takesRuns: true, through: gateway, plan)
+        let run = receive(2, perKeyMax: 2, through: gateway, plan)
         // A fetch may have ended between the two.
         guard run.count == 2, isStale(.nack(delayMs: 0, reason: nil), run[0], through: gateway, plan) == false else {
             return false
         }
-        guard receive(2, takesRuns: true, through: gateway, plan).isEmpty else {
+        guard receive(2, perKeyMax: 2, through: gateway, plan).isEmpty else {
             fail("runs", "offset \(run[0].offset) is delivered while a worker has the rest of its run")
             return false
         }
@@ -81,13 +80,13 @@ extension Simulator {
     }
 
     /// Returns the messages of one receive that does not wait. They stay with the worker until it settles them.
-    private func receive(_ max: Int, takesRuns: Bool = false, through gateway: Int, _ plan: QueuePlan)
+    private func receive(_ max: Int, perKeyMax: Int = 1, through gateway: Int, _ plan: QueuePlan)
         -> [QueueDelivery]
     {
         let number = nextQueueRequest()
         queues.held[0] = []
         queues.gateways[gateway].receives[number] = 0
-        handle(.receive(number, max: max, waitMs: 0, ackWaitMs: Self.slowMs, takesRuns: takesRuns), at: gateway, plan)
+        handle(.receive(number, max: max, waitMs: 0, ackWaitMs: Self.slowMs, perKeyMax: perKeyMax), at: gateway, plan)
         _ = cluster.run(forMs: 2 * schedulerPatienceMs) { queues.gateways[gateway].receives[number] == nil }
         return exchange(&queues.held[0], with: [])
     }

@@ -142,7 +142,7 @@ extension Simulator {
             }
             statistics.add(.operations, "messages delivered")
             queues.history.deliveries.append(
-                .init(id: id, attempt: handout.attempt, planned: planned, batch: handouts.count))
+                .init(id: id, attempt: handout.attempt, planned: planned, receive: number, batch: handouts.count))
             queues.held[worker].append(id)
         }
     }

@@ -86,8 +86,12 @@ extension Simulator {
         if isStormy {
             self.plan(.queue(step(.expect(receive: number), of: gateway)), inMs: waitMs + schedulerPatienceMs + 1)
         }
+        // The final checks count the messages that wait behind others of their keys.
+        let perKeyMax = isStormy && plan.perKeyMax > 1 ? queues.dice.pick(1...plan.perKeyMax) : 1
         handle(
-            .receive(number, max: queues.dice.pick(1...plan.batchMax), waitMs: waitMs, ackWaitMs: nil), at: gateway,
+            .receive(
+                number, max: queues.dice.pick(1...plan.batchMax), waitMs: waitMs, ackWaitMs: nil, perKeyMax: perKeyMax),
+            at: gateway,
             plan)
     }
 
