@@ -41,7 +41,8 @@ struct AccountRoutes {
                 throw Self.problem(error, of: "user")
             }
         }
-        let outcome = try await change("user") { accounts throws(AccountError) -> Result<(GatewayUser, Bool), Problem> in
+        let outcome = try await change("user") {
+            accounts throws(AccountError) -> Result<(GatewayUser, Bool), Problem> in
             let present = accounts.user(wanted.name)
             guard condition.holds(for: present?.version) else {
                 return .failure(.preconditionFailed(version: present?.version))
