@@ -15,6 +15,7 @@ package struct QueueDrops: Hashable, Sendable {
     package struct Drop: Hashable, Sendable {
         fileprivate var offsets: Range<Offset>
         package let cause: Cause
+        /// When the operation began; 0 for joined drops.
         package let atMs: UInt64
     }
 
@@ -69,6 +70,7 @@ package struct QueueDrops: Hashable, Sendable {
         partitions[index].rewoundTo = min(partitions[index].rewoundTo ?? offset, offset)
     }
 
+    /// The time never moves back, because the clocks of clients differ.
     package mutating func recordDiscard(atMs: UInt64) { discardedMs = max(discardedMs, atMs) }
 
     private mutating func makeRoom(for partition: UInt32) -> Int {

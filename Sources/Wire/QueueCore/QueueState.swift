@@ -98,8 +98,9 @@ package struct QueueState: Hashable, Sendable {
     var shelves: [QueueShelf.Reference] = []
     /// 0 if the partition never had a shelf.
     var lastShelfID: UInt64 = 0
-    /// The last cut of the log that the state has followed, as `LogCuts.epoch`, and when it did so.
+    /// The last cut of the log that the state has followed, as `LogCuts.epoch`.
     package internal(set) var cutEpoch: LogEpoch = 0
+    /// The cluster's time at which a cut last moved the state back; 0 if none has.
     package internal(set) var rewoundMs: UInt64 = 0
     private(set) var reasons: [Offset: String] = [:]
     private var reasonBytes = 0
