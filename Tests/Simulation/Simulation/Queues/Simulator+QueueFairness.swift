@@ -15,7 +15,9 @@ extension Simulator {
             for number in queues.gateways[index].receives.keys.sorted() { handle(.cancel(number), at: index, plan) }
         }
         let gateway = addGateway(plan)
-        if checkRun(through: gateway, plan), checkEarlierReceipt(through: gateway, plan) {
+        if checkRun(through: gateway, plan), checkEarlierReceipt(through: gateway, plan),
+            checkSuspectInRun(through: gateway, plan)
+        {
             checkFairness(through: addGateway(plan), plan)
         }
     }
@@ -34,6 +36,32 @@ extension Simulator {
             return false
         }
         return run.allSatisfy { isStale(.ack, $0, through: gateway, plan) == false }
+    }
+
+    /// The second message of a run misses two deadlines, and so must go alone, while two receives wait. The history checks their order.
+    /// Returns whether the queue is empty afterwards.
+    private func checkSuspectInRun(through gateway: Int, _ plan: QueuePlan) -> Bool {
+        guard plan.perKeyMax > 1, !plan.policy.ownsTopic else { return true }
+        for _ in 0..<2 { queues.log.append(key: [201]) }
+        guard receive(2, perKeyMax: 2, ackWaitMs: plan.ackWaitMs, through: gateway, plan).count == 2 else {
+            return false
+        }
+        _ = cluster.run(forMs: 2 * plan.ackWaitMs) { false }
+        let run = receive(2, perKeyMax: 2, ackWaitMs: plan.ackWaitMs, through: gateway, plan)
+        guard run.count == 2, isStale(.nack(delayMs: 0, reason: nil), run[0], through: gateway, plan) == false else {
+            return false
+        }
+        let waitMs = 2 * plan.ackWaitMs
+        for _ in 0..<2 {
+            let number = nextQueueRequest()
+            queues.gateways[gateway].receives[number] = 0
+            handle(.receive(number, max: 2, waitMs: waitMs, ackWaitMs: Self.slowMs, perKeyMax: 2), at: gateway, plan)
+        }
+        _ = cluster.run(forMs: waitMs + 2 * schedulerPatienceMs) { queues.gateways[gateway].receives.isEmpty }
+        guard let first = queues.held[0].first, isStale(.ack, first, through: gateway, plan) == false,
+            let second = receive(1, through: gateway, plan).first
+        else { return false }
+        return isStale(.ack, second, through: gateway, plan) == false
     }
 
     /// A worker changes the visibility of a message that was received again. Returns whether the queue is empty afterwards.
@@ -79,14 +107,16 @@ extension Simulator {
         }
     }
 
-    /// Returns the messages of one receive that does not wait. They stay with the worker until it settles them.
-    private func receive(_ max: Int, perKeyMax: Int = 1, through gateway: Int, _ plan: QueuePlan)
+    /// Returns the messages of one receive that does not wait. By default they stay with the worker until it settles them.
+    private func receive(
+        _ max: Int, perKeyMax: Int = 1, ackWaitMs: UInt64 = Simulator.slowMs, through gateway: Int, _ plan: QueuePlan
+    )
         -> [QueueDelivery]
     {
         let number = nextQueueRequest()
         queues.held[0] = []
         queues.gateways[gateway].receives[number] = 0
-        handle(.receive(number, max: max, waitMs: 0, ackWaitMs: Self.slowMs, perKeyMax: perKeyMax), at: gateway, plan)
+        handle(.receive(number, max: max, waitMs: 0, ackWaitMs: ackWaitMs, perKeyMax: perKeyMax), at: gateway, plan)
         _ = cluster.run(forMs: 2 * schedulerPatienceMs) { queues.gateways[gateway].receives[number] == nil }
         return exchange(&queues.held[0], with: [])
     }
