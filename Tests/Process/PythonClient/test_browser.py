@@ -95,8 +95,13 @@ def test_the_queues_page_on_a_phone_with_limited_grants(phone, gateway, other, q
         kit.eventually(lambda: phone.on(f"{selector}:not(:disabled)", "checkVisibility()"))
         phone.on(selector, "click()")
 
-    def expect_counts(*counts):
-        expect(phone, "#queues [data-key=page-mail] :is([data-label=Ready], [data-label=Dead])", list(map(str, counts)))
+    def expect_counts(ready, dead):
+        phone.expect("the ready jobs", lambda: phone.texts("#backlog-chart b")[:1], [str(ready)])
+        phone.expect("the dead letters", lambda: other.describe_queue("page-mail")["dead_open"], dead)
+
+    def open_queue(name):
+        click(f"#queues [data-key={name}] a")
+        expect(phone, "#queue:not([hidden]) #queue-name", [name])
 
     phone.open(f"{gateway.url}/dashboard/api")
     click("nav a[href$=queues]")
@@ -106,13 +111,20 @@ def test_the_queues_page_on_a_phone_with_limited_grants(phone, gateway, other, q
     click("#sign-in-dialog [type=submit]")
     expect(phone, "#queues a", ["page-mail", "page-viewed"])
     phone.messages.clear()
+    expect(phone, "#queues [data-key=page-mail] :is([data-label=Ready], [data-label=Dead])", ["0", "23"])
+    click("#tabs [data-view=schedules]")
     expect(phone, "#schedules [data-label=Schedule]", ["page-mail"])
+    assert "3:00 Asia/Tokyo" in phone.texts("#schedules [data-label=Next]")[0]
+    assert phone.evaluate("document.documentElement.scrollWidth") == 360
+    assert "secret" not in phone.on("body", "innerHTML")
+
+    click("#tabs [data-view=queues]")
+    open_queue("page-mail")
     expect(phone, "#dead [data-label=Reason]", [MARKUP] * 20)
     expect(phone, ":is(#in_flight, #delayed, #scheduled) summary", ["running", '"later"', f'"{MARKUP}"'])
-    assert phone.texts("[data-label='Running for']")[0].endswith("s")
+    assert phone.texts("[data-label='Held for']")[0].endswith("s")
     assert phone.texts("#delayed [data-label=Reason]") == ["busy"]
     assert len(phone.texts("#dead [data-label=Died] time[datetime]")) == 20
-    assert "3:00 Asia/Tokyo" in phone.texts("#schedules [data-label=Next]")[0]
     assert phone.evaluate("document.documentElement.scrollWidth") == 360
 
     click("#dead .pager :last-child")
@@ -140,7 +152,9 @@ def test_the_queues_page_on_a_phone_with_limited_grants(phone, gateway, other, q
     expect(phone, "#pause", ["Resume"])
     assert other.describe_queue("page-mail")["paused"]
 
-    click("#queues [data-key=page-viewed] a")
+    click("#path a")
+    expect(phone, "#queues [data-key=page-mail] :is([data-label=Ready], [data-label=Dead])", ["0", "0"])
+    open_queue("page-viewed")
     expect(phone, "#dead [data-label=Reason]", [MARKUP])
     assert not phone.evaluate("[...document.querySelectorAll('#queue button, #scheduled')].some((node) => node.checkVisibility())")
     assert "secret" not in phone.on("body", "innerHTML")
