@@ -226,6 +226,8 @@ def replace_in_page(table):
 
 
 SECTIONS = {section.__name__: section for section in (keys, topics, gateway, failover, streams, alerts, fleet, simulator)}
+# The page takes the rates of keys and of HTTP from peers.py, and the simulator's speed matters only to contributors.
+UNPUBLISHED = {"keys", "gateway", "simulator"}
 
 parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
 parser.add_argument("program", type=lambda path: pathlib.Path(path).absolute())
@@ -245,6 +247,5 @@ for position, name in enumerate(chosen, 1):
     progress(f"{name} ({position} of {len(chosen)})")
     for table in map(markdown, SECTIONS[name]()):
         print(table, flush=True)
-        # The page takes the rates of keys from peers.py, so that each figure stands there once.
-        if options.update and name != "keys":
+        if options.update and name not in UNPUBLISHED:
             replace_in_page(table)
