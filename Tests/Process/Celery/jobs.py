@@ -73,6 +73,11 @@ def grow_chord(self, value):
     return 0
 
 
+@shared_task(bind=True)
+def size_min(self):
+    return self.request.properties["stormo_chord_size_min"]
+
+
 @shared_task
 def launch(workflow):
     signature(workflow).delay()

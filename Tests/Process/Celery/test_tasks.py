@@ -15,7 +15,7 @@ from celery.exceptions import ChordError, TaskRevokedError
 from celery.exceptions import TimeoutError as ResultTimeout
 from kombu.exceptions import EncodeError, OperationalError
 from stormo._sync_pool import Pool
-from stormo.celery import _polling
+from stormo.celery import _chords, _polling
 
 WAIT = kit.PATIENCE_SECONDS
 WORKERS = {"w0@test", "w1@test"}
@@ -58,6 +58,45 @@ def test_workflows(served):
     assert sorted(chord([jobs.grow_chord.s(7), jobs.echo.s(1)], jobs.echo.s())().get(WAIT)) == [0, 1, 7]
     assert chord([jobs.echo.s(1).set(ignore_result=True)], jobs.echo.s().set(countdown=0.5))().get(WAIT) == [1]
     kit.eventually(lambda: not [entry for entry in served.cluster.client.scan(f"{served.namespace}/chords/") if "/members/" in entry.key])
+
+
+def draw_member(draws, depth):
+    """Returns a member of a chord, and its result."""
+    number = draws.randrange(100)
+    match draws.randrange(6 if depth else 4):
+        case 0:
+            return jobs.echo.s(number) | jobs.add.s(1), number + 1
+        case 1:
+            return jobs.succeed_at.s(1), 1
+        case 2 | 3:
+            return jobs.echo.s(number), number
+    members, results = zip(*(draw_member(draws, depth - 1) for _ in range(draws.randint(2, 4))), strict=True)
+    return chord(members, jobs.echo.s()), list(results)
+
+
+@pytest.mark.parametrize("seed", range(8))
+def test_a_chord_of_any_shape_ends(served, seed):
+    draws = random.Random(seed)
+    members, results = zip(*(draw_member(draws, 2) for _ in range(draws.randint(2, 8))), strict=True)
+    assert chord(members, jobs.echo.s())().get(WAIT) == list(results)
+
+
+def test_a_chord_that_reuses_an_id_has_its_own_size(served):
+    for size in (6, 2, 4):
+        header = group([jobs.echo.s(number) for number in range(size)]).set(task_id="reused")
+        assert chord(header, jobs.echo.s())().get(WAIT) == list(range(size))
+        kit.eventually(lambda: not list(served.cluster.client.scan(f"{served.namespace}/chords/reused/members/")))
+
+
+def test_only_the_last_member_reads_the_size_of_its_chord(served, monkeypatch):
+    assert chord([jobs.size_min.s(), jobs.size_min.s(), jobs.echo.s(1) | jobs.echo.s()], jobs.echo.s())().get(WAIT) == [2, 2, 1]
+    keys, reads = served.app.backend._chord("counted"), []
+    keys.set_size(3)
+    read = keys._client.get_many
+    monkeypatch.setattr(keys._client, "get_many", lambda names: reads.append(names) or read(names))
+    assert [keys.report(name, b"1", True, 3) for name in "ab"] == [None, None] and not reads
+    assert keys.report("c", b"1", True, 3) == dict.fromkeys("abc", b"1")
+    assert _chords.size_min_of(object()) == 0
 
 
 def test_a_frozen_chord_runs_again_for_a_caller_but_not_for_a_repeated_task(served):

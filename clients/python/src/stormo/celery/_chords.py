@@ -1,14 +1,37 @@
 """The keys of one chord, which collect its members' outcomes and let each message of its body be published once."""
 
 from contextlib import suppress
+from dataclasses import dataclass
 from functools import partial
 
 from .. import Client, Conflict, Delete, Entry, Publish, Put
+from ._envelopes import Envelope
 from ._parts import Parts
 from ._requests import OUTAGES, batches, persist, persist_once
 
 # A transaction holds 1 MiB.
 TRANSACTION_BYTES_MAX = 1_000_000
+# The property of a member's message that says how many members its chord has at least.
+SIZE_MIN = "stormo_chord_size_min"
+
+
+@dataclass(frozen=True)
+class Header:
+    """A group that is being sent. `size_min` counts its single tasks, each of which reports to the chord."""
+
+    group_id: str | None
+    size_min: int
+
+    def stamp(self, envelope: Envelope) -> None:
+        """Unlike a header of a message, a property is not passed on to the tasks that this one sends."""
+        if self.group_id and envelope["headers"].get("group") == self.group_id:
+            envelope["properties"][SIZE_MIN] = self.size_min
+
+
+def size_min_of(request: object) -> int:
+    """Returns 0 for a member whose message has no stamp."""
+    stamp = (getattr(request, "properties", None) or {}).get(SIZE_MIN)
+    return stamp if isinstance(stamp, int) else 0
 
 
 class Chord:
@@ -41,14 +64,15 @@ class Chord:
     def grow(self) -> None:
         persist_once(lambda key: self._client.increment(self._key("added"), ttl=self._ttl, idempotency_key=key))
 
-    def report(self, task_id: str, outcome: bytes, is_success: bool) -> dict[str, bytes] | None:
+    def report(self, task_id: str, outcome: bytes, is_success: bool, size_min: int) -> dict[str, bytes] | None:
         """Stores a member's outcome, unless a failure would replace one. Returns all if they are complete and the chord is not done.
 
         A member that runs again gets them too, because its first run may have been killed before it started the body.
         """
         with suppress(Conflict):
             persist(lambda: self._client.put(self._key(f"members/{task_id}"), outcome, ttl=self._ttl, if_absent=not is_success))
-        if not self._is_due(self._count_report()):
+        # Fewer reports than `size_min` mean that another member reports later, which saves this one a read.
+        if (reports := self._count_report()) < size_min or not self._is_due(reports):
             return None
         prefix = self._key("members/")
         entries = persist(lambda: list(self._client.scan(prefix)))

@@ -8,6 +8,7 @@ from typing import Any
 from .. import StormoError
 from ._backend import Backend
 from ._channel import Channel
+from ._chords import Header
 from ._consumer import Consumer
 from ._libraries import ResultSet, group, signals, worker_state
 from ._sending import batched
@@ -72,7 +73,8 @@ def _sending_together(apply_async: Callable[..., Any]) -> Callable[..., Any]:
             return apply_async(self, *arguments, **options)
         policy = {**(settings.task_publish_retry_policy or {}), **(options.get("retry_policy") or {})}
         policy = {name: value for name, value in policy.items() if name.startswith(("interval_", "max_retries"))}
-        with batched(policy if options.get("retry", settings.task_publish_retry) else {"max_retries": 0}):
+        header = Header(options.get("task_id"), sum(isinstance(task, dict) and not task.get("subtask_type") for task in self.tasks))
+        with batched(policy if options.get("retry", settings.task_publish_retry) else {"max_retries": 0}, header):
             return apply_async(self, *arguments, **options)
 
     return send

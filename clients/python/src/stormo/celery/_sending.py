@@ -10,6 +10,7 @@ from typing import Any
 from .. import NewRecord, NotFound, Publish, Unavailable
 from . import _envelopes, _revocations
 from ._address import Address
+from ._chords import Header
 from ._envelopes import Envelope
 from ._libraries import OperationalError, retry_over_time
 from ._parts import DELAYED_BYTES_MAX, WHOLE_BYTES_MAX, Parts
@@ -37,9 +38,11 @@ class Sender:
         topic = topology.queue(name).level_for(envelope["properties"].get("priority"))
         if due := _envelopes.due_time(envelope):
             _revocations.stamp(topology.address, topology.client, envelope, due.timestamp())
+        if batch := _batch.get():
+            batch.header.stamp(envelope)
         data = _envelopes.encode(envelope)
         record = Publish(topic, data, key=ORDER_KEY if self.keeps_order else None, at=due)
-        if batch := _batch.get():
+        if batch:
             if not due and len(data) < BATCH_BYTES and not _diversion.get():
                 return batch.add(self, name, record, len(data))
             batch.flush()
@@ -76,7 +79,8 @@ class Sender:
 class Batch:
     """The tasks of a group that wait for one request to each topic. kombu has returned by then, so this applies its retry policy."""
 
-    def __init__(self, retry_policy: dict[str, Any]) -> None:
+    def __init__(self, retry_policy: dict[str, Any], header: Header) -> None:
+        self.header = header
         self._retry_policy = retry_policy
         self._records: dict[tuple[Sender, str, str], list[Publish]] = {}
         self._bytes = 0
@@ -101,11 +105,11 @@ _diversion: ContextVar[tuple[Address, Callable[[Publish], None]] | None] = Conte
 
 
 @contextmanager
-def batched(retry_policy: dict[str, Any]) -> Iterator[None]:
+def batched(retry_policy: dict[str, Any], header: Header) -> Iterator[None]:
     """Publishes the tasks that this thread sends in few requests. As without it, those before an error are sent."""
     if outer := _batch.get():
         outer.flush()
-    token = _batch.set(batch := Batch(retry_policy))
+    token = _batch.set(batch := Batch(retry_policy, header))
     try:
         yield
     finally:
