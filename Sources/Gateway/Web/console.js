@@ -135,12 +135,23 @@ export function openForm(form) {
     form.closest("dialog").showModal();
 }
 
+/** A search field has one line, so it would alter pasted text with line breaks. The longest line finds the same record. */
+function pasteLongestLine(event) {
+    const lines = event.clipboardData.getData("text").split(/[\r\n]+/);
+    if (lines.length < 2 || !event.target.matches("input[type=search]")) return;
+    event.preventDefault();
+    const longest = lines.map((line) => line.trim()).reduce((best, line) => line.length > best.length ? line : best);
+    event.target.setRangeText(longest, event.target.selectionStart, event.target.selectionEnd, "end");
+    event.target.dispatchEvent(new Event("input", { bubbles: true }));
+}
+
 /** Adds the search field to the header unless the page has its own. The key `/` moves the focus there. */
 export function setUpSearchField() {
     if (!document.getElementById("search-field")) {
         const field = el("input", { id: "search-field", name: "q", type: "search", placeholder: "Search", "aria-label": "Search" });
         document.querySelector(".top .state").prepend(el("form", { role: "search", action: "search" }, field));
     }
+    addEventListener("paste", pasteLongestLine);
     addEventListener("keydown", (event) => {
         if (event.key !== "/" || event.ctrlKey || event.metaKey || event.target.matches("input, textarea, select")) return;
         event.preventDefault();

@@ -81,6 +81,23 @@ def shown_text_is_found(page):
     page.inspect("task")
 
 
+def pasted_lines_are_found(page):
+    def paste(text):
+        page.browser.enter("#search-field", "")
+        return page.browser.evaluate(f"""((clipboardData) => {{
+            clipboardData.setData("text", {json.dumps(text)});
+            const event = new ClipboardEvent("paste", {{ clipboardData, bubbles: true, cancelable: true }});
+            return document.getElementById("search-field").dispatchEvent(event);
+        }})(new DataTransfer())""")
+
+    text = '{\r\n  "town": "Bellinzona",\n  "n": 1\n}'
+    admin("POST", "/topics/texts/records", {"records": [{"key": "lines", "value_base64": encoded(text)}]})
+    assert paste("one  line"), "the browser must paste a single line itself"
+    assert not paste(text)
+    page.holds("#search-field", '"town": "Bellinzona",')
+    page.search(page.browser.on("#search-field", "value"), ["lines"])
+
+
 def delay_a_job_beyond_retention():
     create_queue("brief")
     publish("brief", "outlasting", key="copy")
@@ -149,6 +166,7 @@ def main():
         only_an_acknowledgement_is_green(page)
         a_letter_stands_only_for_its_own_job(page)
         shown_text_is_found(page)
+        pasted_lines_are_found(page)
         a_key_keeps_its_bytes_and_expiry(page)
         a_password_restores_no_role(page)
         a_queues_copy_is_found(page)
