@@ -123,41 +123,56 @@ extension ProcessTests {
                 let gateway = try cluster.startGateway(place)
                 try await cluster.waitUntilReady(gateway, at: place)
                 _ = try await client.topic("jobs", creating: TopicConfiguration(partitions: 3))
-                try await client.createQueue("jobs", QueueConfiguration(topic: "jobs"))
+                let rounds = ["first", "second", "third"]
+                for name in rounds { try await client.createQueue(name, QueueConfiguration(topic: "jobs")) }
                 let record = Record(key: nil, value: Self.value, timestampMs: 1)
                 var published: Set<RecordPosition> = []
                 try await fill(cluster) { published.formUnion(try await client.publish("jobs", [record])) }
                 var keys = 0
-                try await fill(cluster) {
-                    keys += 1
-                    try await client.put(Key("new/\(keys)"), record.value)
+                // A round's writes can cause a flush that frees a node. Every round must pass, and one must end on full disks.
+                for name in rounds {
+                    try await fill(cluster) {
+                        keys += 1
+                        try await client.put(Key("new/\(keys)"), record.value)
+                    }
+                    try await readBacklog(published, as: name, cluster, client)
+                    try await useLocks(named: name, client, cluster, gatewayAt: place)
+                    if try await fullCount(cluster, client) >= 2 { return }
                 }
-
-                var unreceived = published
-                try await eventually("the backlog is worked off", within: 60, cluster.running) {
-                    let messages = try await client.receive(from: "jobs", max: 20, waitMs: 1_000)
-                    #expect(try await client.ack(messages.map(\.receipt), in: "jobs").isEmpty)
-                    unreceived.subtract(messages.map(\.position))
-                    return unreceived.isEmpty
-                }
-                let positions = try await client.seek(group: "readers", topic: "jobs", to: .latest)
-                #expect(positions.reduce(0) { $0 + Int($1.offset) } >= published.count)
-
-                let token = try #require(try await client.acquire("door", owner: "a", ttlMs: 30_000).version)
-                #expect(try await client.renew("door", token: token, ttlMs: 30_000).applied)
-                #expect(try await client.release("door", token: token).applied)
-                // A repetition gets the same lock, although no answer can be kept.
-                let acquire = #"{"name":"gate","owner":"b","ttl_sec":60}"#
-                var tokens: [String?] = []
-                for _ in 0..<2 {
-                    let answer = try await cluster.http(place).call(
-                        "POST", "/lock/acquire", acquire, headers: ["Idempotency-Key": "once"])
-                    #expect(answer.status == 200, "\(answer)")
-                    tokens.append(answer.json["token"].text)
-                }
-                #expect(tokens[0] != nil && tokens[0] == tokens[1])
-                #expect(try await fullCount(cluster, client) >= 2)
+                Issue.record("a majority of the disks was not full at the end of any round")
             }
+        }
+
+        private func readBacklog(
+            _ published: Set<RecordPosition>, as name: String, _ cluster: TestCluster, _ client: StormoClient
+        ) async throws {
+            var unreceived = published
+            try await eventually("the backlog is worked off", within: 60, cluster.running) {
+                let messages = try await client.receive(from: name, max: 20, waitMs: 1_000)
+                #expect(try await client.ack(messages.map(\.receipt), in: name).isEmpty)
+                unreceived.subtract(messages.map(\.position))
+                return unreceived.isEmpty
+            }
+            let positions = try await client.seek(group: "\(name)-readers", topic: "jobs", to: .latest)
+            #expect(positions.reduce(0) { $0 + Int($1.offset) } >= published.count)
+        }
+
+        private func useLocks(
+            named name: String, _ client: StormoClient, _ cluster: TestCluster, gatewayAt place: NodePlace
+        ) async throws {
+            let token = try #require(try await client.acquire("door", owner: "a", ttlMs: 30_000).version)
+            #expect(try await client.renew("door", token: token, ttlMs: 30_000).applied)
+            #expect(try await client.release("door", token: token).applied)
+            // A repetition gets the same lock, although no answer can be kept.
+            let acquire = #"{"name":"\#(name)","owner":"b","ttl_sec":60}"#
+            var tokens: [String?] = []
+            for _ in 0..<2 {
+                let answer = try await cluster.http(place).call(
+                    "POST", "/lock/acquire", acquire, headers: ["Idempotency-Key": name])
+                #expect(answer.status == 200, "\(answer)")
+                tokens.append(answer.json["token"].text)
+            }
+            #expect(tokens[0] != nil && tokens[0] == tokens[1])
         }
     }
 }
