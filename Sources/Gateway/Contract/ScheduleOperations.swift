@@ -64,7 +64,7 @@ extension Operation {
     static let putSchedule = Operation(
         "putSchedule", .schedules, "Creates or replaces a schedule, which publishes a record at each of its times.",
         details:
-            "The time becomes the record's timestamp and its header `scheduled-for`. A client with grants also needs `write` on the topic.",
+            "The time becomes the record's timestamp and its header `scheduled-for`. A client with grants also needs `publish` on the topic.",
         parameters: [scheduleName],
         body: .closed([
             .required("topic", topicName.schema),

@@ -52,7 +52,7 @@ struct TokenCommand: AsyncParsableCommand {
                 table.add([
                     token.name, token.role, token.created,
                     token.expires.map { token.isExpired ? "\($0) (ended)" : $0 } ?? "never",
-                    (token.lastUsed ?? "-") + (token.previousLastUsed.map { " (old text: \($0))" } ?? ""),
+                    (token.lastUsed ?? "-") + (token.previousLastUsed.map { " (old token: \($0))" } ?? ""),
                     token.grants?.joined(separator: " ") ?? "",
                 ])
             }

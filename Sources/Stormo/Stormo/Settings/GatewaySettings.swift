@@ -17,8 +17,8 @@ enum GatewaySettings {
         "User name to sign in with. Needs admin-pass.")
     static let adminPass = Setting.text(
         .gateway, "admin-pass", aliases: [EnvironmentAlias("ADMIN_PASS")], channels: .secret,
-        "Password of admin-user, at least \(Accounts.passwordCharactersMin) characters. Without it nobody can sign in, and a gateway on 127.0.0.1 gives everybody on this host "
-            + "the rights of an operator.")
+        "Password of admin-user, at least \(Accounts.passwordCharactersMin) characters. Without it there is no such user. While there are no users at all, a gateway "
+            + "on 127.0.0.1 gives everybody on this host the rights of an operator.")
     static let trustThisHost = Setting.toggle(
         .gateway, "trust-this-host",
         "A gateway on 127.0.0.1 gives everybody on this host the rights of an operator although the cluster has users, as `stormo "
