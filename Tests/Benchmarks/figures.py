@@ -3,7 +3,7 @@
 
     Tests/Benchmarks/figures.py .build/release/stormo [SECTION...]
 
-Each section starts a cluster of its own on this machine. All of them take about ten minutes, in which the machine should
+Each section starts a cluster of its own on this machine. All of them take about a quarter of an hour, in which the machine should
 be otherwise idle. The section `simulator` needs stormo-sim in the program's folder."""
 
 import argparse
@@ -201,7 +201,7 @@ def assignment_times(look_ahead, separation):
 
 def fleet():
     header = ["drones", "`--look-ahead`", "`--separation`", "orders in the minute", "assigned", "p50 ms", "p99 ms"]
-    return [[header, assignment_times("0s", "false"), assignment_times("0s", "true"), assignment_times("5m", "true")]]
+    return [[header, assignment_times("0s", "true"), assignment_times("5m", "true")]]
 
 
 def simulator():
