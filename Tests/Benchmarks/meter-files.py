@@ -55,8 +55,11 @@ def kwh_in_hour(readings, hour):
 
 
 def verdict(stormo, folder, case):
+    # Flags that no refusal asks for are a user's choice, and the expected result depends on them.
+    chosen = {} if "refusal" in case else case.get("flags", {})
+    flags = [f"--{name}" if value == "true" else f"--{name}={value}" for name, value in chosen.items()]
     result = subprocess.run(
-        command(stormo, folder / case["file"], case["time_zone"]),
+        command(stormo, folder / case["file"], case["time_zone"], flags),
         capture_output=True,
         text=True,
         check=False,
@@ -89,7 +92,7 @@ def verdict(stormo, folder, case):
 def print_samples(stormo):
     """Returns whether no file was wrong."""
     counts = Counter()
-    print("| file | without flags | |\n|---|---|---|")
+    print("| file | result | |\n|---|---|---|")
     for folder in sorted(path.parent for path in SAMPLES.glob("*/expected.json")):
         for case in json.loads((folder / "expected.json").read_text()):
             result, detail = verdict(stormo, folder, case)
