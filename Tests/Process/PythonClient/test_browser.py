@@ -95,13 +95,15 @@ def test_the_queues_page_on_a_phone_with_limited_grants(phone, gateway, other, q
         kit.eventually(lambda: phone.on(f"{selector}:not(:disabled)", "checkVisibility()"))
         phone.on(selector, "click()")
 
-    def expect_counts(ready, dead):
-        phone.expect("the ready jobs", lambda: phone.texts("#backlog-chart b")[:1], [str(ready)])
-        phone.expect("the dead letters", lambda: other.describe_queue("page-mail")["dead_open"], dead)
-
     def open_queue(name):
         click(f"#queues [data-key={name}] a")
         expect(phone, "#queue:not([hidden]) #queue-name", [name])
+
+    def expect_counts(ready, dead):
+        phone.expect("the ready jobs", lambda: phone.texts("#backlog-chart b")[:1], [str(ready)])
+        click("#path a")
+        expect(phone, "#queues [data-key=page-mail] :is([data-label=Ready], [data-label=Dead])", [str(ready), str(dead)])
+        open_queue("page-mail")
 
     phone.open(f"{gateway.url}/dashboard/api")
     click("nav a[href$=queues]")
@@ -130,8 +132,8 @@ def test_the_queues_page_on_a_phone_with_limited_grants(phone, gateway, other, q
     click("#dead .pager :last-child")
     expect(phone, "#dead summary", [str(2**63 - 1)] * 3)
     click("#dead [data-action=redrive]")
-    expect_counts(1, 22)
     expect(phone, "#dead [data-action=discard]", ["Discard"] * 2)
+    expect_counts(1, 22)
     click("#dead [data-action=discard]")
     click("#confirm")
     expect_counts(1, 21)
@@ -153,7 +155,6 @@ def test_the_queues_page_on_a_phone_with_limited_grants(phone, gateway, other, q
     assert other.describe_queue("page-mail")["paused"]
 
     click("#path a")
-    expect(phone, "#queues [data-key=page-mail] :is([data-label=Ready], [data-label=Dead])", ["0", "0"])
     open_queue("page-viewed")
     expect(phone, "#dead [data-label=Reason]", [MARKUP])
     assert not phone.evaluate("[...document.querySelectorAll('#queue button, #scheduled')].some((node) => node.checkVisibility())")
