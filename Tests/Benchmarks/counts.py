@@ -145,6 +145,9 @@ def table(runs, columns, counts):
 
     rows = [["topics", *columns.values(), f"Stormo, {counts[-1]:,} ÷ {counts[0]:,}", f"Stormo ÷ NATS, {counts[-1]:,}"]]
     for title, by_column in runs.items():
+        # A page of 20 costs the same in any cluster, so only the progress shows it.
+        if "?limit=" in title:
+            continue
         cells = {column: statistics.median(values) for column, values in by_column.items()}
         figures = [number(cells[column]) if column in cells else "" for column in columns]
         rows.append([title, *figures, ratio(cells, (Stormo, counts[0])), ratio(cells, (JetStream, counts[-1]))])

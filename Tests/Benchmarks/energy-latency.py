@@ -5,7 +5,11 @@
     Tests/Benchmarks/energy-latency.py http://127.0.0.1:8080 --floors 100000 --interval 30 --seconds 120
 
 Prints the time from the call that brings the overload to its event on the stream of alerts, and how much processor time and memory each
-process of the cluster took (on this machine)."""
+process of the cluster took (on this machine).
+
+For full baselines, set STORMO_ENERGY_TIME_ZONE to a zone where the day is about to end, and give
+`--past 59 --past-hours 24 --warm-up 60 --seconds 300`. For meters that all return after an outage, give
+`--warm-up 260 --outage 195 --seconds 80`."""
 import argparse
 import http.client
 import json

@@ -6,7 +6,7 @@
 
 The address is the balancer's. Readers go on where they were (`Last-Event-ID`), writers send a request without an answer again: keys as
 they are, records and orders under the same `Idempotency-Key`. Exits with 1 when an event was lost or came twice, a write that was
-acknowledged is gone, or an order stands twice. Standard library only."""
+acknowledged is gone, or an order stands twice. It kills any gateway on this machine. Standard library only."""
 import argparse
 import collections
 import http.client
