@@ -183,11 +183,11 @@ def alerts():
     return [[header, [f"{floors:,}", number(int(rate)), count, missing, p50, p99, number(memory)]]]
 
 
-def assignment_times(look_ahead, separation):
+def assignment_times(look_ahead):
     drones, seconds = sized((10_000, 180), (100, 3))
     # Orders also arrive at ten times their rate: 50 per second.
     flags = ["--apps", "fleet", "--flight-speed", 10, "--drones", drones, "--orders", 300]
-    with local_cluster(options.program, *flags, STORMO_FLEET_LOOK_AHEAD=look_ahead, STORMO_FLEET_SEPARATION=separation) as cluster:
+    with local_cluster(options.program, *flags, STORMO_FLEET_LOOK_AHEAD=look_ahead) as cluster:
         time.sleep(seconds)
         connection = cluster.connect()
         connection.request("GET", "/fleet/service-levels")
@@ -196,12 +196,12 @@ def assignment_times(look_ahead, separation):
     minute = minutes[sized(-2, -1)]
     times = minute["assignment_ms"]
     counts = [minute["placed"], minute["assigned"], times["p50"], times["p99"]]
-    return [f"{drones:,}", look_ahead, separation, *(f"{count:,}" for count in counts)]
+    return [f"{drones:,}", look_ahead, *(f"{count:,}" for count in counts)]
 
 
 def fleet():
-    header = ["drones", "`--look-ahead`", "`--separation`", "orders in the minute", "assigned", "p50 ms", "p99 ms"]
-    return [[header, assignment_times("0s", "true"), assignment_times("5m", "true")]]
+    header = ["drones", "`--look-ahead`", "orders in the minute", "assigned", "p50 ms", "p99 ms"]
+    return [[header, assignment_times("0s"), assignment_times("5m")]]
 
 
 def simulator():
