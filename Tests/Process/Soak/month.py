@@ -13,6 +13,7 @@ from levels import MEBIBYTE, memory_bytes
 from run import Run
 
 NAMES = 40
+LASTING_STATES = 9
 DAY_SECONDS = 86_400
 IDLE_SECONDS = 5
 # By how much a node may exceed its first day. One row or file per name would be too much.
@@ -33,6 +34,10 @@ class Month(Run):
         cluster.start_gateways()
         await self._require_or_abort("start", self._status_problems)
         await cluster.command("topic", "create", "states", "--partitions", "1", "--cleanup", "compact")
+        # A restarted node compacts a partition only if it exceeds node.compaction-bytes-min. Without these records, that would
+        # depend on how much came between the last pass and the kill.
+        for number in range(LASTING_STATES):
+            await client.publish("states", os.urandom(MEBIBYTE // (LASTING_STATES - 1)), key=f"lasting-{number}")
         await client.create_queue("lasting", "lasting", owns_topic=True)
         await self._discard_job("lasting")
         self._first_day = await self._measure()
