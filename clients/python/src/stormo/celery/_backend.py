@@ -254,7 +254,8 @@ class Backend(KeyValueStoreBackend):  # type: ignore[misc, unused-ignore]
     def _join(self, request: Any, state: str, result: Any, stored: Put | None) -> None:
         """Reports a member's outcome, and starts or fails the body after the last. `stored` is the member's unwritten result."""
         chord, outcome = self._chord(request.group), self._outcome(request, state, result, is_stored=stored is not None)
-        if (outcomes := chord.report(request.id, outcome, state == states.SUCCESS, size_min_of(request))) is None:
+        outcomes = chord.report(request.id, outcome, is_success=state == states.SUCCESS, size_min=size_min_of(request))
+        if outcomes is None:
             self._write(stored)
             return
         self._start_body(chord, request, {task_id: self.decode(data) for task_id, data in outcomes.items()}, stored)

@@ -64,7 +64,7 @@ class Chord:
     def grow(self) -> None:
         persist_once(lambda key: self._client.increment(self._key("added"), ttl=self._ttl, idempotency_key=key))
 
-    def report(self, task_id: str, outcome: bytes, is_success: bool, size_min: int) -> dict[str, bytes] | None:
+    def report(self, task_id: str, outcome: bytes, *, is_success: bool, size_min: int) -> dict[str, bytes] | None:
         """Stores a member's outcome, unless a failure would replace one. Returns all if they are complete and the chord is not done.
 
         A member that runs again gets them too, because its first run may have been killed before it started the body.
