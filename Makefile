@@ -143,7 +143,7 @@ help:
 	@echo "make sim-long  many more histories, and every broken rule until it is noticed"
 	@echo "make fuzz    run libFuzzer on each parser (or on FUZZ_TARGETS) for FUZZ_SECONDS"
 	@echo "make bench   measure the cluster that runs by 'make up OPTIMISED=1'"
-	@echo "make figures  measure the tables of docs/benchmarks, in about ten minutes; ARGS=--update writes them into the page"
+	@echo "make figures  measure the tables of docs/benchmarks, in a quarter of an hour; ARGS=--update writes them into the page"
 	@echo "make bench-peers  measure Stormo beside NATS, Valkey, etcd, PostgreSQL and nginx, and write the result into docs/benchmarks"
 	@echo "make bench-peers ARGS=--large  compare the stores with ten million keys and with values of 64 KiB, in about an hour"
 	@echo "make measure how long clients wait when nodes are killed (REPETITIONS times each) or added to MEASURE_KEYS keys"

@@ -36,7 +36,7 @@ RECORDS = 16
 PUBLISHERS = 16
 SETTLE_SECONDS = 2
 FLUSH_SECONDS = 40
-PATHS = ("/metrics", "/topics?limit=20", "/queues?limit=20")
+SHORT_PAGES = ("/topics?limit=20", "/queues?limit=20")
 
 
 def loopback_kib():
@@ -86,11 +86,12 @@ class Round:
         return {"idle CPU, % of a core": 100 * cpu / seconds, "idle traffic, KiB/s": kib / seconds}
 
     async def read_pages(self):
-        figures = {}
-        for path in PATHS:
-            cpu, kib = await self.cost(self.system.request("GET", path))
-            figures |= {f"`GET {path}`, CPU ms": 1000 * cpu, f"`GET {path}`, KiB": kib}
-        return figures
+        cpu, kib = await self.cost(self.system.request("GET", "/metrics"))
+        # A page of 20 costs the same in any cluster, so only the progress shows it.
+        for path in SHORT_PAGES:
+            page_cpu, page_kib = await self.cost(self.system.request("GET", path))
+            progress(f"GET {path}: {number(1000 * page_cpu)} CPU ms, {number(page_kib)} KiB")
+        return {"`GET /metrics`, CPU ms": 1000 * cpu, "`GET /metrics`, KiB": kib}
 
     async def restart(self):
         self.system.kill("n1", "n2", "n3")
@@ -145,9 +146,6 @@ def table(runs, columns, counts):
 
     rows = [["topics", *columns.values(), f"Stormo, {counts[-1]:,} ÷ {counts[0]:,}", f"Stormo ÷ NATS, {counts[-1]:,}"]]
     for title, by_column in runs.items():
-        # A page of 20 costs the same in any cluster, so only the progress shows it.
-        if "?limit=" in title:
-            continue
         cells = {column: statistics.median(values) for column, values in by_column.items()}
         figures = [number(cells[column]) if column in cells else "" for column in columns]
         rows.append([title, *figures, ratio(cells, (Stormo, counts[0])), ratio(cells, (JetStream, counts[-1]))])
