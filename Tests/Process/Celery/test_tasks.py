@@ -94,8 +94,8 @@ def test_only_the_last_member_reads_the_size_of_its_chord(served, monkeypatch):
     keys.set_size(3)
     read = keys._client.get_many
     monkeypatch.setattr(keys._client, "get_many", lambda names: reads.append(names) or read(names))
-    assert [keys.report(name, b"1", True, 3) for name in "ab"] == [None, None] and not reads
-    assert keys.report("c", b"1", True, 3) == dict.fromkeys("abc", b"1")
+    assert [keys.report(name, b"1", is_success=True, size_min=3) for name in "ab"] == [None, None] and not reads
+    assert keys.report("c", b"1", is_success=True, size_min=3) == dict.fromkeys("abc", b"1")
     assert _chords.size_min_of(object()) == 0
 
 
