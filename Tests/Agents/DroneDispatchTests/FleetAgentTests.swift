@@ -272,9 +272,6 @@ struct FleetAgentTests {
         #expect(try await eventually { try await gateway.delivery(id)?.value.droneID == "far" })
         (drone.id, drone.position) = ("near", near)
         let joined = try await gateway.putVehicle(drone).vehicle
-        // One that has been busy and becomes free is looked at again.
-        _ = try await gateway.patchDrone("near", DronePatch(status: .charging))
-        _ = try await gateway.patchDrone("near", DronePatch(status: .idle))
         #expect(joined.value.isVehicle)
         #expect(try await eventually { try await gateway.delivery(id)?.value.droneID == "near" })
         let isSettled = try await eventually {

@@ -6,9 +6,8 @@ struct DeliveryScheduler: Sendable {
     private var policy: DispatchPolicy
     private var explainer: WaitExplainer
     private var refusals = Refusals()
+    private var relievers: Relievers
 
-    /// Drones that have become idle since the last housekeeping: they may be nearer to a delivery than the one that has it.
-    private var relievers: [String] = []
     /// Drones that have become idle since the last round, while deliveries were waiting.
     private var freed: Set<String> = []
     /// Whether deliveries were left waiting by the last round.
@@ -21,6 +20,7 @@ struct DeliveryScheduler: Sendable {
         round.speedFactor = limits.speedFactor
         policy = DispatchPolicy(settings: settings, city: city, limits: round)
         explainer = WaitExplainer(settings: settings, limits: limits)
+        relievers = Relievers(countMax: limits.relieversMax)
     }
 
     // MARK: Observing
@@ -31,7 +31,7 @@ struct DeliveryScheduler: Sendable {
     mutating func observe(_ drone: Drone, old: DroneStatus?) {
         policy.observe(drone.id, old: old, new: drone.status)
         guard drone.status == .idle, old != .idle else { return }
-        if relievers.count < limits.relieversMax { relievers.append(drone.id) }
+        relievers.add(drone.id)
         if hasBacklog { freed.insert(drone.id) }
     }
 
@@ -107,18 +107,19 @@ struct DeliveryScheduler: Sendable {
 
     /// Lets drones that have just become free take over deliveries that others are still far from.
     private mutating func relieve(_ view: inout FleetView, nowMs: Int64) {
-        let places = relievers.compactMap { view.place(of: $0) }
-        // A drone that is being written is looked at next time.
-        relievers = places.filter(view.isHeld).map { view.drones[$0].id }
-        let free = Set(places).sorted().filter {
+        let free = relievers.ids.compactMap(view.place).sorted().filter {
             !view.isHeld(at: $0) && view.drones[$0].status == .idle && policy.isFree(view.drones[$0])
         }
+        var hidden = view.droneIDsInActions
+        defer { relievers.recordLook(by: Set(free.map { view.drones[$0].id }), hidden: hidden) }
         guard !free.isEmpty else { return }
         let flights = view.drones.indices.compactMap { place in
             approachedDelivery(at: place, in: view).map { (index: place, refusedBy: $0.value.refusedBy) }
         }
         for (old, new, estimate) in policy.reliefs(by: free, of: flights, among: view.drones) {
             guard let delivery = approachedDelivery(at: old, in: view) else { continue }
+            // The takeover may be put off or fail, so the reliever stays until it is busy.
+            hidden.insert(view.drones[new].id)
             view.start(
                 .reassign(delivery, from: view.stored(at: old), to: view.stored(at: new), etaMs: etaMs(estimate, nowMs))
             )

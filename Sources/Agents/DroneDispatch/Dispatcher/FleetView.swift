@@ -132,6 +132,12 @@ struct FleetView: Sendable {
 
     // MARK: Actions
 
+    /// The drones on which an action is running, or on whose delivery one is.
+    var droneIDsInActions: Set<String> {
+        Set(drones.indices.filter(isHeld).map { drones[$0].id })
+            .union(heldDeliveries.compactMap { deliveries[$0]?.value.droneID })
+    }
+
     /// Starts an action and holds its documents. Returns false if one of them is held already, or too many actions are running.
     @discardableResult
     mutating func start(_ action: DispatcherState.Output) -> Bool {
