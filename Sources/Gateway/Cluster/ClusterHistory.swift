@@ -67,7 +67,7 @@ struct ClusterHistory {
             }
             return Sample(
                 timeMs: (slot + 1) * intervalMs, operations: operations,
-                recordsPerSecond: sum(.recordsAppended) / seconds,
+                recordsPerSecond: sum(CoreCounter.recordsAppended.statistic) / seconds,
                 bytesPerSecond: (sum(.wireBytesIn) + sum(.wireBytesOut)) / seconds)
         }
     }

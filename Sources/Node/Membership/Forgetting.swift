@@ -115,7 +115,7 @@ extension Swim {
             learn(ForgottenMember(id: id, incarnation: member.identity.incarnation, ageMs: 0), from: local.id)
             return spread(words(only: id), to: table.members)
         }
-        statistics.forgetsRefused += 1
+        statistics[.forgetsRefused] += 1
         outputs.append(.forgetRefused(id, refusal))
     }
 
@@ -156,7 +156,7 @@ extension Swim {
 
     /// Removes a member that is gone, as an operator has said. Its address is not tried any more unless it is configured.
     mutating func forgetForGood(_ member: MembershipMember) {
-        statistics.forgotten += 1
+        statistics[.forgotten] += 1
         contacts.removeAll {
             !$0.isSeed && ($0.owner == member.identity.id || $0.address == member.identity.address)
         }
@@ -171,7 +171,7 @@ extension Swim {
     }
 
     mutating func trimForgotten() {
-        statistics.forgottenDropped += UInt64(forgotten.trim(to: configuration.forgottenMax, nowMs: nowMs))
+        statistics[.forgottenDropped] += UInt64(forgotten.trim(to: configuration.forgottenMax, nowMs: nowMs))
     }
 
     /// Sends all words, or the one about a member.

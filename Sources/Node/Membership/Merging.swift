@@ -58,7 +58,7 @@ extension Swim {
             if table.members.count >= configuration.membersMax { dropLongestGone() }
         }
         guard table.members.count < configuration.membersMax else {
-            statistics.membersRefused += 1
+            statistics[.membersRefused] += 1
             return
         }
         enter(claim.identity, claim.state, source: claim.source)
@@ -72,7 +72,7 @@ extension Swim {
         var member = MembershipMember(identity: identity, state: state, sinceMs: sinceMs, flaps: old?.flaps ?? 0)
         if state == .alive, old?.state == .suspect || old?.state == .dead {
             member.flaps += 1
-            statistics.flaps += 1
+            statistics[.flaps] += 1
         }
         table.set(member)
         if member.isPresent, let past = forgotten.incarnation(of: id), past < identity.incarnation {
@@ -120,7 +120,7 @@ extension Swim {
         guard suspicions.contains(where: { $0.deadlineMs <= nowMs }) else { return }
         for id in suspicions.filter({ $0.deadlineMs <= nowMs }).map(\.id) {
             guard let member = table[id] else { continue }
-            statistics.deaths += 1
+            statistics[.deaths] += 1
             enter(member.identity, .dead, source: local.id)
         }
     }
@@ -131,7 +131,7 @@ extension Swim {
             longest = member
         }
         guard let longest else { return }
-        statistics.goneDropped += 1
+        statistics[.goneDropped] += 1
         remove(longest)
     }
 
@@ -160,7 +160,7 @@ extension Swim {
         } else {
             health.worse()
         }
-        statistics.refutations += 1
+        statistics[.refutations] += 1
         local.incarnation = identity.incarnation + 1
         let member = MembershipMember(identity: local, state: .alive, sinceMs: table[local.id]?.sinceMs ?? nowMs)
         table.set(member)
@@ -179,7 +179,7 @@ extension Swim {
         guard !twins.contains(twin) else { return }
         if twins.count >= configuration.conflictsMax { twins.removeFirst() }
         twins.append(twin)
-        statistics.conflicts += 1
+        statistics[.conflicts] += 1
         let what = other.id == local.id ? "id \(local.id)" : "name \(local.name)"
         let how = other.id == local.id ? "give it a data directory of its own" : "give it a name of its own"
         outputs.append(

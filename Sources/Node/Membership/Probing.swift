@@ -100,10 +100,10 @@ extension Swim {
             return
         }
         guard probes.count < configuration.probesMax else {
-            statistics.probesRefused += 1
+            statistics[.probesRefused] += 1
             return
         }
-        statistics.probes += 1
+        statistics[.probes] += 1
         let timeoutMs = configuration.probeTimeoutMs * health.factor
         let probe = Probe(
             sequence: nextSequence(), target: id, pingAtMs: nowMs + pingPauseMs,
@@ -183,13 +183,13 @@ extension Swim {
     }
 
     private mutating func fail(_ probe: Probe) {
-        statistics.probesFailed += 1
+        statistics[.probesFailed] += 1
         // Helpers that answer show that this node's own links are good; silence from them shows the opposite.
         health.worse(by: probe.helpers == 0 ? 1 : max(0, probe.helpers - probe.nacks))
         guard let member = table[probe.target] else { return }
         switch member.state {
         case .alive:
-            statistics.suspicions += 1
+            statistics[.suspicions] += 1
             enter(member.identity, .suspect, source: local.id)
         case .suspect: confirm(probe.target, by: local.id)
         case .dead, .left: break
@@ -215,7 +215,7 @@ extension Swim {
 
     mutating func relay(sequence: UInt32, to target: NodeID, at address: String, for requester: String) {
         guard relays.count < configuration.relaysMax, !address.isEmpty else {
-            statistics.relaysRefused += 1
+            statistics[.relaysRefused] += 1
             return
         }
         // The nack leaves early enough to arrive before the requester gives up.

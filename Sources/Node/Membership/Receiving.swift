@@ -5,16 +5,15 @@ extension Swim {
     mutating func receive(from peer: NodeID?, _ bytes: [UInt8]) {
         let message: MembershipMessage
         do throws(WireError) { message = try MembershipMessage(bytes) } catch {
-            statistics.decodeErrors += 1
-            statistics.lastDecodeError = error
+            statistics[.decodeErrors] += 1
             return
         }
         let sender = message.sender
         guard canBeMember(sender), peer == nil || peer == sender.id else {
-            statistics.sendersRefused += 1
+            statistics[.sendersRefused] += 1
             return
         }
-        statistics.received += 1
+        statistics[.received] += 1
         guard sender.id != local.id else {
             heardOwnID(message)
             return

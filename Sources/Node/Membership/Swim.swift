@@ -56,7 +56,7 @@ package struct Swim: Sendable {
     /// Times and bounds.
     package let configuration: MembershipConfiguration
     /// Counters.
-    package internal(set) var statistics = MembershipStatistics()
+    package internal(set) var statistics = CounterTable<MembershipCounter>()
 
     var table = MemberTable()
     var random: SplitMix64
@@ -119,7 +119,7 @@ package struct Swim: Sendable {
                 contacts.append(Contact(address: address, isSeed: isSeed))
             }
         }
-        statistics.seedsRefused = UInt64(
+        statistics[.seedsRefused] = UInt64(
             max(0, seeds.count - configuration.seedsMax) + max(0, knownPeers.count - configuration.seedsMax))
     }
 
@@ -176,7 +176,7 @@ package struct Swim: Sendable {
     private mutating func leaveOutPause() {
         guard let plannedMs, nowMs > plannedMs + configuration.probeTimeoutMs else { return }
         let pauseMs = nowMs - plannedMs
-        statistics.pauses += 1
+        statistics[.pauses] += 1
         health.worse()
         for index in probes.indices { probes[index].postpone(byMs: pauseMs) }
         for index in relays.indices { relays[index].postpone(byMs: pauseMs) }
@@ -246,7 +246,7 @@ package struct Swim: Sendable {
 
     /// Sends a message with these updates and no others.
     mutating func sendExactly(_ content: MembershipMessage.Content, to address: String, _ updates: [MembershipUpdate]) {
-        statistics.sent += 1
+        statistics[.sent] += 1
         outputs.append(
             .send(to: address, bytes: MembershipMessage(sender: local, content: content, updates: updates).encoded()))
     }

@@ -19,7 +19,7 @@ extension NodeContext {
     private mutating func timeRefusal(of message: Message, _ header: FrameHeader, from peer: NodeID) -> ErrorMessage? {
         guard time.standing.isKnown else { return refusalWithoutTime(of: message, from: peer) }
         guard witness(header.time) else {
-            counters.clockDriftRefused += 1
+            counters[.clockDriftRefused] += 1
             let ahead = header.time.milliseconds - wallMs
             return ErrorMessage(
                 code: .clockDrift,
@@ -69,7 +69,7 @@ extension NodeContext {
 
     private mutating func ageRefusal(of header: FrameHeader, maxMs: UInt64) -> ErrorMessage? {
         guard header.time.milliseconds + maxMs < wallMs, !Mutation.noRefusalByAge.isOn else { return nil }
-        counters.tooOldRefused += 1
+        counters[.tooOldRefused] += 1
         return ErrorMessage(
             code: .tooOld, detail: "the request was sent more than \(maxMs) ms ago by \(identity.name)'s clock")
     }
@@ -77,7 +77,7 @@ extension NodeContext {
     /// Why a message that belongs to a ring epoch is not taken: an accept never runs in another epoch than its prepare.
     private mutating func epochRefusal(_ header: FrameHeader) -> ErrorMessage? {
         guard header.epoch != epoch && !Mutation.epochForgotten.isOn || epoch == .none else { return nil }
-        counters.staleEpochRefused += 1
+        counters[.staleEpochRefused] += 1
         return ErrorMessage(
             code: ring == nil ? .noRing : .staleEpoch,
             detail: "the request is of ring epoch \(header.epoch), \(identity.name) is at \(epoch)")

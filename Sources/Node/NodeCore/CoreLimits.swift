@@ -1,5 +1,5 @@
-/// Every bound and time of the core, each with its unit and reason. Where a bound is hit a counter of
-/// `CoreCounters` reports.
+/// Every bound and time of the core, each with its unit and reason. Where a bound is hit a
+/// `CoreCounter` reports.
 package struct CoreLimits: Sendable {
     /// Copies of every key and partition; in force is the lower of this and the number of nodes.
     package var replicationFactor = 3

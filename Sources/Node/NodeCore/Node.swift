@@ -388,7 +388,7 @@ package struct Node {
     private mutating func admitAnswer(_ header: FrameHeader, from node: NodeID) -> Bool {
         guard context.time.standing.isKnown else { return false }
         guard context.witness(header.time) else {
-            context.counters.clockDriftRefused += 1
+            context.counters[.clockDriftRefused] += 1
             return false
         }
         rings.compareEpochs(header, with: node, &context)
@@ -537,16 +537,7 @@ extension Node {
     }
 
     /// What was counted since the start.
-    package var counters: CoreCounters {
-        var counters = context.counters
-        counters.coordinator = coordinator.counters
-        counters.replica = replica.counters
-        counters.partitions = partitions.totals
-        counters.topics = topics.counters
-        counters.repair = repair.counters
-        counters.watches = watches.counters
-        return counters
-    }
+    package var counters: CounterTable<CoreCounter> { context.counters }
 
     /// The time and ring epoch for a frame that is being sent.
     package mutating func stamp() -> (time: HybridTime, epoch: Epoch) {

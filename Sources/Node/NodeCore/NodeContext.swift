@@ -41,7 +41,7 @@ struct NodeContext {
     var gate = DurabilityGate()
     /// Steps that wait for reads from the disk.
     var parked: ParkedSteps
-    var counters = CoreCounters()
+    var counters = CounterTable<CoreCounter>()
     /// Register operations that the coordinator has in flight.
     var operationsInFlight = 0
     /// Whether the own replica answers for all that it owns, but for single registers that are being recovered.
@@ -246,7 +246,7 @@ struct NodeContext {
 
     /// Refuses a request that exceeds a bound, and counts the refusal.
     mutating func refuseAsOverloaded(_ channel: ChannelID, _ request: RequestID, _ reason: String) {
-        counters.overloaded += 1
+        counters[.overloaded] += 1
         refuse(channel, request, .overloaded, "\(reason): try again after a pause")
     }
 

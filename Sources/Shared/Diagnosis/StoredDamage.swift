@@ -40,7 +40,7 @@ struct StoredDamage {
     /// Damage that is repaired needs no action, but it is the first sign of a failing disk.
     var notes: [String] {
         nodes.compactMap { member, label in
-            let batches = answers.statistic(.batchesRepaired, of: member.id)
+            let batches = answers.statistic(CoreCounter.batchesRepaired.statistic, of: member.id)
             guard batches > 0 else { return nil }
             return
                 "\(label) has repaired \(Self.count(batches, "damaged batch", "damaged batches")) since its start: check its disk"

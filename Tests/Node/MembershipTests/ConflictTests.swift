@@ -48,7 +48,7 @@ import Wire
         let message = MembershipMessage(sender: VirtualNetwork.identity(2), content: .gossip, updates: [])
         network.give(.received(from: NodeID(3), bytes: message.encoded()), to: 0)
         #expect(network.nodes[0].swim.members.count == 1)
-        #expect(network.nodes[0].swim.statistics.sendersRefused == 1)
+        #expect(network.nodes[0].swim.statistics[.sendersRefused] == 1)
         network.give(.received(from: nil, bytes: message.encoded()), to: 0)
         #expect(network.nodes[0].swim.members.count == 2)
     }
@@ -63,6 +63,6 @@ import Wire
             network.give(.received(from: nil, bytes: message.encoded()), to: 0)
         }
         #expect(network.nodes[0].swim.local.incarnation == 1)
-        #expect(network.nodes[0].swim.statistics.decodeErrors == 1)
+        #expect(network.nodes[0].swim.statistics[.decodeErrors] == 1)
     }
 }

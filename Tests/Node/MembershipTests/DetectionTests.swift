@@ -80,7 +80,7 @@ import Wire
         network.latencyMs = 1...20
         network.run(forMs: 300_000)
         #expect(network.accusations([.suspect, .dead]) == 0)
-        #expect(network.nodes.allSatisfy { $0.swim.statistics.probesFailed == 0 && $0.swim.localHealthScore == 0 })
+        #expect(network.nodes.allSatisfy { $0.swim.statistics[.probesFailed] == 0 && $0.swim.localHealthScore == 0 })
     }
 
     @Test(arguments: [3, 8, 16]) func nobodyIsDeclaredDeadWhenAFifthIsLost(count: Int) {
@@ -88,8 +88,8 @@ import Wire
         network.run(forMs: 300_000)
         #expect(network.lostCount > 500 * count)
         #expect(network.accusations([.dead]) == 0)
-        let failed = network.nodes.reduce(0) { $0 + $1.swim.statistics.probesFailed }
-        let probes = network.nodes.reduce(0) { $0 + $1.swim.statistics.probes }
+        let failed = network.nodes.reduce(0) { $0 + $1.swim.statistics[.probesFailed] }
+        let probes = network.nodes.reduce(0) { $0 + $1.swim.statistics[.probes] }
         #expect(failed < probes / 1_000, "\(failed) of \(probes): what was lost is sent again")
     }
 
@@ -142,7 +142,7 @@ import Wire
         network.run(forMs: 20_000)
         #expect(network.state(of: 3, at: 0) == .dead)
         network.resume(2)
-        #expect(network.nodes[2].swim.statistics.pauses == 1)
+        #expect(network.nodes[2].swim.statistics[.pauses] == 1)
         #expect(network.run(forMs: 3_000) { $0.agrees })
         #expect(network.nodes[2].changes.allSatisfy { $0.member.state != .dead })
     }
@@ -166,7 +166,7 @@ import Wire
         network.resume(2)
         #expect(network.run(forMs: 1_000) { $0.agrees })
         #expect(network.nodes[2].swim.local.incarnation > 1)
-        #expect(network.nodes[2].swim.statistics.refutations >= 1)
+        #expect(network.nodes[2].swim.statistics[.refutations] >= 1)
         #expect(network.accusations([.dead]) == 0)
     }
 

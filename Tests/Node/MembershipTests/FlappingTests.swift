@@ -22,7 +22,7 @@ import Wire
             network.resume(1)
             #expect(network.run(forMs: 5_000) { $0.agrees })
             #expect(network.nodes[0].swim.members.map(\.flaps) == [0, round, 0])
-            #expect(network.nodes[2].swim.statistics.flaps == round)
+            #expect(network.nodes[2].swim.statistics[.flaps] == round)
         }
         let items = network.nodes[2].swim.statistics.items
         #expect(items.contains { $0.name == "membership_flaps_total" && $0.value == 3 })
@@ -41,7 +41,7 @@ import Wire
         _ = network.add(VirtualNetwork.identity(3, incarnation: 3), seeds: ["n1:7000"])
         #expect(network.run(forMs: 5_000) { $0.agrees })
         #expect(network.nodes[0].swim.members[2].flaps == 1)
-        #expect(network.nodes[0].swim.statistics.flaps == 1)
+        #expect(network.nodes[0].swim.statistics[.flaps] == 1)
     }
 
     @Test func everyStatisticHasANameOfItsOwn() {

@@ -41,7 +41,7 @@ import Wire
         let forgottenMs = network.nowMs
         for index in 0..<5 {
             #expect(network.nodes[index].forgotten.map(\.identity.id) == [NodeID(6)])
-            #expect(network.nodes[index].swim.statistics.forgotten == 1)
+            #expect(network.nodes[index].swim.statistics[.forgotten] == 1)
         }
         network.run(forMs: 60_000)
         #expect(isUnknown(6, in: network), "full states do not bring it back")
@@ -99,7 +99,7 @@ import Wire
         #expect("\(refusals[0])".contains("n2") && "\(refusals[0])".contains("is alive"))
         #expect("\(refusals[0])".contains("stop it"), "it says what to do")
         #expect("\(refusals[3])".contains(NodeID(77).description))
-        #expect(network.nodes[0].swim.statistics.forgetsRefused == 4)
+        #expect(network.nodes[0].swim.statistics[.forgetsRefused] == 4)
         #expect(network.nodes.allSatisfy { $0.swim.members.count == 3 })
     }
 
@@ -186,7 +186,7 @@ import Wire
         network.run(forMs: 20_000)
         network.give(.received(from: NodeID(2), bytes: claim.encoded()), to: 0)
         #expect(network.state(of: 3, at: 0) != nil)
-        #expect(network.nodes[0].swim.statistics.forgottenDropped == 0)
+        #expect(network.nodes[0].swim.statistics[.forgottenDropped] == 0)
     }
 
     @Test func wordsBeyondTheBoundAreDroppedAndCounted() {
@@ -198,8 +198,8 @@ import Wire
             network.give(.forget(NodeID(UInt64(index + 1))), to: 0)
         }
         #expect(network.run(forMs: 100) { isUnknown(3, in: $0) })
-        #expect(network.nodes[0].swim.statistics.forgottenDropped == 1)
-        #expect(network.nodes[1].swim.statistics.forgottenDropped == 1)
+        #expect(network.nodes[0].swim.statistics[.forgottenDropped] == 1)
+        #expect(network.nodes[1].swim.statistics[.forgottenDropped] == 1)
         #expect(network.nodes[0].swim.forgotten.incarnation(of: NodeID(5)) == nil, "the oldest")
         #expect(network.nodes[0].swim.forgotten.incarnation(of: NodeID(4)) == 1)
     }

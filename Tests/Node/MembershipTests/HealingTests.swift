@@ -81,7 +81,7 @@ import Wire
         _ = network.add(VirtualNetwork.identity(4), seeds: ["n1:7000"], configuration: configuration)
         #expect(network.run(forMs: 2_000) { $0.agrees })
         #expect(network.nodes[0].forgotten.map(\.identity.id) == [NodeID(3)])
-        #expect(network.nodes[0].swim.statistics.membersRefused == 0)
+        #expect(network.nodes[0].swim.statistics[.membersRefused] == 0)
     }
 
     @Test func halvesWithoutASeedOnOneSideMeetToo() {
@@ -138,7 +138,7 @@ import Wire
         _ = network.add(VirtualNetwork.identity(2, incarnation: 3), seeds: ["n1:7000"])
         #expect(network.run(forMs: 2_000) { $0.agrees })
         #expect(network.nodes.last?.swim.local.incarnation ?? 0 > 1_000, "it raised itself above its previous life")
-        #expect(network.nodes.last?.swim.statistics.refutations ?? 0 <= 3, "in one step, not one by one")
+        #expect(network.nodes.last?.swim.statistics[.refutations] ?? 0 <= 3, "in one step, not one by one")
     }
 
     @Test func aFalseRumourIsRefuted() {
@@ -176,6 +176,6 @@ import Wire
             network.run(forMs: 8_000)
         }
         #expect(network.nodes[0].swim.members.map(\.identity.id.rawValue) == [1, 2, 3, 4])
-        #expect(network.nodes[0].swim.statistics.goneDropped == 1)
+        #expect(network.nodes[0].swim.statistics[.goneDropped] == 1)
     }
 }

@@ -106,7 +106,7 @@ import Wire
             network.give(.connected(VirtualNetwork.identity(number), address: "n\(number):7000"), to: 0)
         }
         #expect(network.nodes[0].swim.members.count == 3)
-        #expect(network.nodes[0].swim.statistics.membersRefused == 3)
+        #expect(network.nodes[0].swim.statistics[.membersRefused] == 3)
     }
 
     @Test func seedsBeyondTheBoundAreCounted() {
@@ -120,6 +120,6 @@ import Wire
             if case .send(let address, _) = output { address } else { nil }
         }
         #expect(tried == ["a:1", "b:1", "d:1"])
-        #expect(swim.statistics.seedsRefused == 1)
+        #expect(swim.statistics[.seedsRefused] == 1)
     }
 }

@@ -93,10 +93,10 @@ import Wire
             let before = network.nodes[0].swim.members
             if (try? MembershipMessage(bytes)) == nil {
                 refused += 1
-                let errors = network.nodes[0].swim.statistics.decodeErrors
+                let errors = network.nodes[0].swim.statistics[.decodeErrors]
                 network.give(.received(from: nil, bytes: bytes), to: 0)
                 let after = network.nodes[0].swim
-                #expect(after.statistics.decodeErrors == errors + 1 && after.members == before)
+                #expect(after.statistics[.decodeErrors] == errors + 1 && after.members == before)
             } else {
                 network.give(.received(from: nil, bytes: bytes), to: 1)
             }

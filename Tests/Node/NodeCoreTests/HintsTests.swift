@@ -68,12 +68,12 @@ import Wire
         #expect(cluster.nodes[0].map { statistic($0, "hints_pending") } == 20)
         #expect(cluster.nodes[0].map { statistic($0, "hints_bytes") > 20 * 64 } == true)
         // Nothing is delivered while the target is away.
-        #expect(cluster.nodes[0]?.counters.repair.hintsReplayed == 0)
+        #expect(cluster.nodes[0]?.counters[.hintsReplayed] == 0)
         cluster.restart(2)
         #expect(cluster.run(forMs: 5_000) { areGone(cluster) })
         for key in 0..<40 { #expect(try value(cluster, 2, "k\(key)") == "v\(key)") }
-        #expect(cluster.nodes[0]?.counters.repair.hintsReplayed == 20)
-        #expect(cluster.nodes[0]?.counters.repair.hintsDropped == 0)
+        #expect(cluster.nodes[0]?.counters[.hintsReplayed] == 20)
+        #expect(cluster.nodes[0]?.counters[.hintsDropped] == 0)
     }
 
     @Test func theAgeOfTheOldestHintIsReported() throws {
@@ -157,8 +157,8 @@ import Wire
         cluster.restart(2)
         #expect(cluster.run(forMs: 5_000) { areGone(cluster) })
         #expect(try value(cluster, 2, "k") == "v30")
-        #expect(cluster.nodes[0]?.counters.repair.hintsSuperseded == 29)
-        #expect(cluster.nodes[0]?.counters.repair.hintsReplayed == 1)
+        #expect(cluster.nodes[0]?.counters[.hintsSuperseded] == 29)
+        #expect(cluster.nodes[0]?.counters[.hintsReplayed] == 1)
     }
 
     @Test func anOldOneIsDeliveredAsASerialRead() throws {
@@ -236,7 +236,7 @@ import Wire
         let later = Ballot(time: HybridTime(accept.ballot.time.rawValue + 1), node: NodeID(3))
         lone.answer(request, from: NodeID(3), .refused(RefusedReply(promised: later, acceptedBallot: later)))
         #expect(try hints(lone.store).isEmpty)
-        #expect(lone.node.counters.repair.hintsReplayed == 1)
+        #expect(lone.node.counters[.hintsReplayed] == 1)
     }
 
     @Test func bytesAndAgeAreBounded() throws {
@@ -251,11 +251,11 @@ import Wire
         let node = try #require(cluster.nodes[0])
         #expect(kept > 5 && kept < 40)
         #expect(statistic(node, "hints_bytes") <= 1_000)
-        #expect(node.counters.repair.hintsDropped == UInt64(40 - kept))
+        #expect(node.counters[.hintsDropped] == UInt64(40 - kept))
         // Too old, they go, though the target is still away.
         #expect(cluster.run(forMs: 10_000) { areGone(cluster) })
-        #expect(cluster.nodes[0]?.counters.repair.hintsDropped == 40)
-        #expect(cluster.nodes[0]?.counters.repair.hintsReplayed == 0)
+        #expect(cluster.nodes[0]?.counters[.hintsDropped] == 40)
+        #expect(cluster.nodes[0]?.counters[.hintsReplayed] == 0)
     }
 
     @Test func aTargetThatFailsIsTriedAgainAndTheyDoNotMultiply() throws {
@@ -273,7 +273,7 @@ import Wire
         cluster.stores[2].readOnlyReason = nil
         #expect(cluster.run(forMs: 10_000) { areGone(cluster) })
         for key in 0..<10 { #expect(try value(cluster, 2, "k\(key)") == "v\(key)") }
-        #expect(cluster.nodes[0]?.counters.repair.hintsLeft == 10)
+        #expect(cluster.nodes[0]?.counters[.hintsLeft] == 10)
     }
 
     @Test func anyIsContentWithADurableHint() throws {

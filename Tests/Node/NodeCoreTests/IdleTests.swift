@@ -27,14 +27,14 @@ import Wire
         // Two rounds of heartbeats to two followers, and their answers.
         #expect(scene.cluster.trace.count { $0.lowercased().contains("append") } == 8)
         #expect(scene.partitions.first?.inSync.count == 3)
-        #expect(scene.cluster.nodes.allSatisfy { $0?.counters.partitions.inSyncChanges == 0 })
+        #expect(scene.cluster.nodes.allSatisfy { $0?.counters[.inSyncChanges] == 0 })
     }
 
     @Test func `a publish after a rest keeps the in-sync set`() throws {
         let (scene, primary) = try restingScene()
         #expect(try scene.publish(["b"], at: primary)?.type == .produced)
         scene.cluster.run(forMs: 1_000)
-        #expect(scene.cluster.nodes[primary]?.counters.partitions.inSyncChanges == 0)
+        #expect(scene.cluster.nodes[primary]?.counters[.inSyncChanges] == 0)
     }
 
     @Test(arguments: [0, 1]) func `a resting partition notices a dead node at once`(afterPrimary: Int) throws {

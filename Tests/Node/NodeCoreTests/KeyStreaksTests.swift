@@ -44,7 +44,7 @@ import Wire
         scene.cluster.input(0, .peerFeatures(NodeID(3), [.rollback, .transactions]))
         _ = scene.runStreak(on: keys)
         #expect(requests()[.accept] ?? 0 > 70)
-        #expect(scene.cluster.nodes[0]?.counters.transactions.releasesCarried == 0)
+        #expect(scene.cluster.nodes[0]?.counters[.releasesCarried] == 0)
     }
 
     @Test func `a refused transaction ends a streak and loses no write`() {

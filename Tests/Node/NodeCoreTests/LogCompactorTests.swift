@@ -44,8 +44,8 @@ import Wire
         Issue.record("\(try nodes.map { try content(scene, $0) }), expected \(expected)", sourceLocation: location)
     }
 
-    private func count(_ scene: TopicScene, _ name: KeyPath<CoreCounters, UInt64>) -> UInt64 {
-        scene.cluster.nodes.reduce(0) { $0 + ($1?.counters[keyPath: name] ?? 0) }
+    private func count(_ scene: TopicScene, _ name: CoreCounter) -> UInt64 {
+        scene.cluster.nodes.reduce(0) { $0 + ($1?.counters[name] ?? 0) }
     }
 
     @Test func theNewestRecordOfEachKeyStaysOnEveryReplica() throws {
@@ -56,8 +56,8 @@ import Wire
         try until(scene, ["6:a=3", "7:b=3", "8:c=0"])
         #expect(try scene.fetched(from: 0)?.values == ["3", "3", "0"])
         #expect(try scene.fetched(from: 0)?.first == 0)
-        #expect(count(scene, \.partitions.recordsCompacted) == 18)
-        #expect(count(scene, \.partitions.bytesCompacted) > 0)
+        #expect(count(scene, .recordsCompacted) == 18)
+        #expect(count(scene, .bytesCompacted) > 0)
         // Places stay, also in the gaps.
         #expect(try scene.fetched(from: 3)?.values == ["3", "3", "0"])
         #expect(scene.find(.offset(3))?.offset == 3)
@@ -105,7 +105,7 @@ import Wire
         _ = scene.ask(primary, .produce(Produce(partition: scene.partition, batch: batch)), withinMs: 1)
         scene.cluster.run(forMs: 250)
         #expect(try content(scene, primary) == ["0:a=1", "1:a=2"])
-        #expect(count(scene, \.partitions.recordsCompacted) == 0)
+        #expect(count(scene, .recordsCompacted) == 0)
     }
 
     @Test func producersGoOnAfterCompaction() throws {
@@ -136,7 +136,7 @@ import Wire
         scene.cluster.restart(away)
         try until(scene, ["7:a=4", "8:b=4"])
         #expect(scene.cluster.run(forMs: 10_000) { scene.partitions.first?.inSync.count == 3 })
-        #expect(count(scene, \.partitions.logTruncations) == 0)
+        #expect(count(scene, .logTruncations) == 0)
     }
 
     /// Copies that are compacted to different degrees follow on each other all the same.
@@ -161,7 +161,7 @@ import Wire
         for store in scene.cluster.stores { store.logBacklogBytes = 0 }
         try until(scene, ["1:b=0", "4:a=3", "5:c=0"])
         #expect(scene.cluster.run(forMs: 10_000) { scene.partitions.first?.inSync.count == 3 })
-        #expect(count(scene, \.partitions.logTruncations) == 0)
+        #expect(count(scene, .logTruncations) == 0)
     }
 
     @Test func aDeletionGoesWhenItIsOldAndEveryReplicaHasIt() throws {
@@ -202,7 +202,7 @@ import Wire
         _ = scene.cluster.stores[primary].apply(.compact(scene.partition, [purged]))
         scene.cluster.restart(away)
         try until(scene, ["1:b=1"], at: [away])
-        #expect(count(scene, \.partitions.replicasRecopied) == 1)
+        #expect(count(scene, .replicasRecopied) == 1)
         #expect(scene.cluster.run(forMs: 10_000) { scene.partitions.first?.inSync.count == 3 })
     }
 
@@ -227,7 +227,7 @@ import Wire
         for number in 3..<9 { try scene.publish(["a=\(number)"], keyed: true) }
         try until(scene, ["7:a=8"], at: [0, 2])
         store.logBacklogBytes = 0
-        #expect(scene.cluster.run(forMs: 5_000) { count(scene, \.partitions.compactionsFailed) == 1 })
+        #expect(scene.cluster.run(forMs: 5_000) { count(scene, .compactionsFailed) == 1 })
         #expect(store.allBatches(scene.partition).prefix(2) == before[...])
         #expect(store.allBatches(scene.partition).count == 8)
         #expect(scene.cluster.notes.contains { $0.contains("cannot compact partition") })

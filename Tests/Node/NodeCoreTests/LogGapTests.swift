@@ -56,7 +56,7 @@ import Wire
         try leaveFollowerWithinGap()
         scene.cluster.restart(follower)
         #expect(awaitStarts([0, 7]))
-        #expect(scene.cluster.nodes[follower]?.counters.partitions.logTruncations == 0)
+        #expect(scene.cluster.nodes[follower]?.counters[.logTruncations] == 0)
     }
 
     @Test func `an unclean election within a gap gives every replica the elected records`() throws {
@@ -81,7 +81,7 @@ import Wire
             scene.cluster.run(forMs: 10_000) {
                 scene.cluster.stores[follower].recoveredLogs().first?.facts.firstOffset == 2
             })
-        #expect(scene.cluster.nodes[follower]?.counters.partitions.logTruncations == 0)
+        #expect(scene.cluster.nodes[follower]?.counters[.logTruncations] == 0)
     }
 
     @Test func `a late retry that meets a gap has an unknown outcome`() throws {

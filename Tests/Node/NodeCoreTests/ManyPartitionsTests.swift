@@ -25,8 +25,8 @@ import Wire
             Produce(partition: PartitionID(topic: scene.topic.id, index: UInt32(index)), batch: try scene.batch(["a"])))
     }
 
-    private func total(_ counter: KeyPath<CoreCounters.Partitions, UInt64>, _ scene: TopicScene) -> Int {
-        scene.cluster.nodes.reduce(0) { $0 + Int($1?.counters.partitions[keyPath: counter] ?? 0) }
+    private func total(_ counter: CoreCounter, _ scene: TopicScene) -> Int {
+        scene.cluster.nodes.reduce(0) { $0 + Int($1?.counters[counter] ?? 0) }
     }
 
     /// Reads a disk, because a description would start elections.
@@ -49,10 +49,10 @@ import Wire
         }
         for node in 0..<3 { cluster.crash(node) }
         for node in 0..<3 { cluster.restart(node) }
-        for _ in 0..<60 where total(\.primariesTaken, scene) < Self.count { cluster.run(forMs: 1_000) }
+        for _ in 0..<60 where total(.electionsWon, scene) < Self.count { cluster.run(forMs: 1_000) }
         cluster.run(forMs: 4_000)
-        #expect(total(\.primariesTaken, scene) == Self.count)
-        #expect(total(\.inSyncChanges, scene) == 0)
+        #expect(total(.electionsWon, scene) == Self.count)
+        #expect(total(.inSyncChanges, scene) == 0)
         #expect(appends <= 2 * Self.count * (msPerMessage == 0 ? 2 : 4))
     }
 
@@ -80,7 +80,7 @@ import Wire
         scene.cluster.run(forMs: 1_500)
         scene.cluster.announce(2, .alive)
         scene.cluster.run(forMs: 3_000)
-        #expect(total(\.inSyncChanges, scene) == 2)
+        #expect(total(.inSyncChanges, scene) == 2)
     }
 
     @Test func `a follower that stays silent leaves the sets of idle partitions too`() throws {

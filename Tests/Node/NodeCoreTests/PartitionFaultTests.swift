@@ -44,7 +44,7 @@ import Wire
         cluster.crash(previous)
         cluster.announce(previous, .dead)
         func successor() -> Int? {
-            (0..<3).first { cluster.nodes[$0]?.counters.partitions.primariesTaken ?? 0 > 0 && $0 != previous }
+            (0..<3).first { cluster.nodes[$0]?.counters[.electionsWon] ?? 0 > 0 && $0 != previous }
         }
         #expect(cluster.run(forMs: 5_000) { successor() != nil }, "nobody took over")
         let successor = try #require(successor())
@@ -65,9 +65,9 @@ import Wire
     @Test func withoutAMajorityFewChangesOfTheSetAreTried() throws {
         let (cluster, _, primary) = try published()
         for other in 0..<3 where other != primary { cluster.crash(other) }
-        let before = cluster.nodes[primary]?.counters.partitions.inSyncChanges ?? 0
+        let before = cluster.nodes[primary]?.counters[.inSyncChanges] ?? 0
         cluster.run(forMs: 6_000)
-        let tried = (cluster.nodes[primary]?.counters.partitions.inSyncChanges ?? 0) - before
+        let tried = (cluster.nodes[primary]?.counters[.inSyncChanges] ?? 0) - before
         #expect(tried > 0)
         #expect(tried <= 21, "\(tried) changes were proposed in six seconds")
     }

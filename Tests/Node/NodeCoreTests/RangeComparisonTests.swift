@@ -120,7 +120,7 @@ import Wire
         #expect(cluster.run(forMs: 45_000) { (try? areEqual(cluster)) == true })
         // They go on, at different times.
         cluster.run(forMs: 60_000)
-        #expect(cluster.nodes.allSatisfy { $0.map { $0.counters.repair.repairs >= 3 } ?? false })
+        #expect(cluster.nodes.allSatisfy { $0.map { $0.counters[.repairRuns] >= 3 } ?? false })
     }
 
     /// A serial read that hears the others first would take a copy that one replica alone has for nothing at all.
@@ -297,7 +297,7 @@ import Wire
             }
             #expect(error.code == .overloaded)
         }
-        #expect(lone.node.counters.overloaded == 2)
+        #expect(lone.node.counters[.overloaded] == 2)
         // 4 trees of 200 registers take 100 ticks at least.
         lone.run(forMs: 900)
         #expect(lone.answers.count == 2)

@@ -187,7 +187,7 @@ import Wire
     @Test func aNewOwnerThatCrashesGoesOn() throws {
         let cluster = cluster(4, initialMembers: 3)
         cluster.request(1, to: 0, .changeRing(ChangeRing(change: .add("n4"), dryRun: false)))
-        #expect(cluster.run(forMs: 5_000) { cluster.nodes[3]?.counters.replica.rangesCopied ?? 0 > 10 })
+        #expect(cluster.run(forMs: 5_000) { cluster.nodes[3]?.counters[.transferRangesCopied] ?? 0 > 10 })
         cluster.crash(3)
         cluster.run(forMs: 500)
         #expect(cluster.nodes[0]?.ring?.next != nil)

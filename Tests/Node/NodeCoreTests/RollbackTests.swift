@@ -29,7 +29,7 @@ import Wire
         cluster.nodes[node]?.gauges.first { $0.name == name }?.value
     }
 
-    private func rollbacks(_ cluster: VirtualCluster) -> [UInt64?] { cluster.nodes.map { $0?.counters.rollbacks } }
+    private func rollbacks(_ cluster: VirtualCluster) -> [UInt64?] { cluster.nodes.map { $0?.counters[.rollbacks] } }
 
     private func awaitRecovery(_ cluster: VirtualCluster, _ node: Int) {
         cluster.run(forMs: 100)

@@ -98,19 +98,19 @@ import Wire
         #expect(isRefused(ask(cluster, 1, of: 1, read("k1", .local))))
         cluster.run(forMs: 5_000)
         #expect(isRefused(ask(cluster, 2, of: 1, read("k1", .local))))
-        #expect(cluster.nodes[1]?.counters.replica.registersRecovered == 0)
-        #expect(cluster.nodes[1]?.counters.replica.recoveryRetries ?? 0 > 0)
+        #expect(cluster.nodes[1]?.counters[.registersRecovered] == 0)
+        #expect(cluster.nodes[1]?.counters[.recoveryRetries] ?? 0 > 0)
         #expect(statistic(cluster, 1, "registers_damaged") == 1)
         // The other registers are answered for.
         #expect(!isRefused(ask(cluster, 3, of: 1, read("k2", .local))))
         cluster.heal()
-        #expect(cluster.run(forMs: 20_000) { cluster.nodes[1]?.counters.replica.registersRecovered == 1 })
+        #expect(cluster.run(forMs: 20_000) { cluster.nodes[1]?.counters[.registersRecovered] == 1 })
         let after = try cluster.stores[1].register(Key("k1"))
         #expect(after.accepted == before.accepted)
         #expect(after.promised > before.promised)
         #expect(!isRefused(ask(cluster, 4, of: 1, read("k1", .local))))
         #expect(cluster.notes.count { $0.contains("recovers a damaged key") } == 1)
-        #expect(cluster.nodes[1]?.counters.replica.registersDamaged == 1)
+        #expect(cluster.nodes[1]?.counters[.registersDamagedTotal] == 1)
     }
 
     @Test func damageThatAScanMeetsIsRepairedToo() throws {
@@ -125,7 +125,7 @@ import Wire
         #expect(page.items.count == 10)
         cluster.run(forMs: 2_000)
         _ = ask(cluster, 2, of: 0, all)
-        #expect(cluster.run(forMs: 5_000) { cluster.nodes[0]?.counters.replica.registersRecovered == 2 })
+        #expect(cluster.run(forMs: 5_000) { cluster.nodes[0]?.counters[.registersRecovered] == 2 })
         #expect(try content(cluster, 0, "k3") == .value(Array("v3".utf8)))
     }
 
@@ -134,7 +134,7 @@ import Wire
         cluster.stores[1].damaged = Set((0..<30).map { Key("k\($0)") } + [MarkLedger.key])
         cluster.stores[1].listsDamage = true
         #expect(cluster.run(forMs: 5_000) { cluster.stores[1].damaged.isEmpty })
-        #expect(cluster.nodes[1]?.counters.replica.registersRecovered == 30 && !hasLostState(cluster, 1))
+        #expect(cluster.nodes[1]?.counters[.registersRecovered] == 30 && !hasLostState(cluster, 1))
         for key in 0..<40 { #expect(try content(cluster, 1, "k\(key)") == .value(Array("v\(key)".utf8))) }
     }
 
@@ -144,7 +144,7 @@ import Wire
         (cluster.stores[1].damaged, cluster.stores[1].listsDamage) = ([Key("k1")], true)
         #expect(cluster.run(forMs: 5_000) { cluster.stores[1].fact(.promiseFloor) != nil })
         let floor = cluster.stores[1].fact(.promiseFloor)
-        #expect(cluster.run(forMs: 60_000) { cluster.nodes[1]?.counters.replica.recoveryRetries ?? 0 > 6 })
+        #expect(cluster.run(forMs: 60_000) { cluster.nodes[1]?.counters[.recoveryRetries] ?? 0 > 6 })
         #expect(cluster.stores[1].fact(.promiseFloor) == floor && cluster.stores[1].damaged == [Key("k1")])
     }
 
@@ -167,7 +167,7 @@ import Wire
             guard case .prepare(let prepare) = message else { continue }
             lone.answer(request, from: to, .promise(ReplicaState(accepted: nil, promised: prepare.ballot)))
         }
-        #expect(lone.node.counters.replica.registersRecovered == 1)
+        #expect(lone.node.counters[.registersRecovered] == 1)
         #expect(try lone.store.register(key).promised > later)
         lone.message(from: NodeID(2), accept)
         #expect(try lone.store.register(key).accepted == nil)
@@ -201,7 +201,7 @@ import Wire
             cluster.run(forMs: 5_000)
             load.expectLinearizable("seed \(seed)")
             answered += load.answered
-            repaired += cluster.nodes.reduce(0) { $0 + ($1?.counters.replica.registersRecovered ?? 0) }
+            repaired += cluster.nodes.reduce(0) { $0 + ($1?.counters[.registersRecovered] ?? 0) }
         }
         #expect(answered > 30 * Seeds.range.prefix(20).count)
         #expect(repaired > 2 * UInt64(Seeds.range.prefix(20).count))
@@ -336,7 +336,7 @@ import Wire
         // Now and then the newcomer itself, with and without all that it had copied already.
         let ranges = UInt64.random(in: 0...20, using: &random)
         work(200) {
-            cluster.nodes[3]?.counters.replica.rangesCopied ?? 0 >= ranges || cluster.nodes[0]?.ring?.next == nil
+            cluster.nodes[3]?.counters[.transferRangesCopied] ?? 0 >= ranges || cluster.nodes[0]?.ring?.next == nil
         }
         let victim = seed % 4
         lose(cluster, victim)

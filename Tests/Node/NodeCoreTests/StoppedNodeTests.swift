@@ -22,10 +22,10 @@ import Wire
         try scene.publish(["a"])
         scene.cluster.run(forMs: 200)
         let primary = try #require(scene.primary)
-        let changes = scene.cluster.nodes[primary]?.counters.partitions.inSyncChanges
+        let changes = scene.cluster.nodes[primary]?.counters[.inSyncChanges]
         scene.cluster.input(primary, .peerStopped(NodeID(UInt64((primary + 1) % 3 + 1))))
         scene.cluster.run(forMs: 1_000)
-        #expect(scene.cluster.nodes[primary]?.counters.partitions.inSyncChanges == changes)
+        #expect(scene.cluster.nodes[primary]?.counters[.inSyncChanges] == changes)
     }
 
     @Test func aPrimaryThatIsWronglyFoundStoppedAcknowledgesNothingAndReturns() throws {

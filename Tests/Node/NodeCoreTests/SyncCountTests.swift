@@ -86,6 +86,6 @@ import Wire
         scene.cluster.crash(2)
         scene.cluster.restore(2, from: image)
         scene.cluster.restart(2)
-        #expect(scene.cluster.run(forMs: 1_000) { scene.cluster.nodes[2]?.counters.rollbacks == 1 })
+        #expect(scene.cluster.run(forMs: 1_000) { scene.cluster.nodes[2]?.counters[.rollbacks] == 1 })
     }
 }

@@ -93,7 +93,7 @@ import Wire
         #expect(cluster.run(forMs: 20_000) { areGone(cluster) })
         #expect(cluster.nowMs > deletedMs + 20_000)
         for key in 0..<30 { #expect(read(cluster, key, at: key % nodes) == nil) }
-        #expect(cluster.nodes.allSatisfy { $0?.counters.replica.tombstonesDropped == 30 })
+        #expect(cluster.nodes.allSatisfy { $0?.counters[.tombstonesDropped] == 30 })
         // And a value that is alive stays, whatever its age.
         change(cluster, 0..<5, put("new"))
         cluster.run(forMs: 60_000)

@@ -255,7 +255,7 @@ import Wire
         func idleWork(isWatched: Bool) -> [UInt64] {
             let cluster = cluster()
             let watchers = isWatched ? [Watcher(cluster, at: 0, client: 1_000)] : []
-            func work() -> [UInt64] { (cluster.nodes[0]?.counters.coordinator).map { [$0.reads, $0.scans] } ?? [] }
+            func work() -> [UInt64] { (cluster.nodes[0]?.counters).map { [$0[.reads], $0[.scans]] } ?? [] }
             follow(cluster, watchers, forMs: 200)
             write(cluster, client: 1, to: 1, "w/a", "1", ttlMs: 3_600_000)
             follow(cluster, watchers, forMs: 3_000)
@@ -293,14 +293,14 @@ import Wire
         let cluster = cluster(limits: limits)
         let open = watcher(cluster, ofKey: 0)
         follow(cluster, [open], forMs: 100)
-        let scans = cluster.nodes[0]?.counters.coordinator.scans ?? 0
+        let scans = cluster.nodes[0]?.counters[.scans] ?? 0
         for client in 1...20 {
             cluster.request(
                 client, to: 0, .watchRequest(WatchRequest(prefix: [UInt8(client)], position: nil, waitMs: 0)))
             follow(cluster, [open], forMs: 120)
             #expect(cluster.answer(of: client)?.type == .watchAnswer)
         }
-        #expect(cluster.nodes[0]?.counters.coordinator.scans == scans + 20 && gauge("watches_full", cluster) == 0)
+        #expect(cluster.nodes[0]?.counters[.scans] == scans + 20 && gauge("watches_full", cluster) == 0)
     }
 
     @Test func `more watches than subscriptions share one, until there is room again`() {

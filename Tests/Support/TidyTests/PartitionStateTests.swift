@@ -19,7 +19,7 @@ import Testing
     }
 
     @Test(arguments: [
-        "extension PartitionReplicas {", "logs.counters.fetches += 1", "if self.logs.isLeaving {",
+        "extension PartitionReplicas {", "logs.turns.release(id)", "if self.logs.isLeaving {",
         "logs.partitions[id]?.log = nil", "logs.touch(id).log = nil",
         "func f(_ other: inout PartitionReplicas) { other.compactor.abandonPass(over: id) }",
     ])
@@ -28,7 +28,7 @@ import Testing
         #expect(intrusions(line, path: PartitionState.folder + "Election.swift") == [])
     }
 
-    @Test(arguments: ["logs.beginLeaving()", "let due = logs.nextTickMs", "topics.counters", "// logs.counters"])
+    @Test(arguments: ["logs.beginLeaving()", "let due = logs.nextTickMs", "topics.turns", "// logs.turns"])
     func `methods, read-only values and the fields of other types are allowed`(_ line: String) {
         #expect(intrusions(line) == [])
     }

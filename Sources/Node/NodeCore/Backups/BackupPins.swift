@@ -139,7 +139,7 @@ struct BackupPins {
         query.pin = request.id
         guard context.isLoaded(.registers(query), orPark: step) else { return nil }
         do throws(StoreError) { return .replicaPage(ReplicaPage(try context.store.registers(query))) } catch {
-            context.counters.storeErrors += 1
+            context.counters[.storeErrors] += 1
             _ = context.noticeDamage(error)
             return context.pinLost("cannot read its keys: \(error)")
         }
@@ -160,7 +160,7 @@ struct BackupPins {
             log.batches = try context.store.batches(id, from: from, limit: log.end, bytesMax: bytesMax)
             return .pinnedLog(log)
         } catch {
-            context.counters.storeErrors += 1
+            context.counters[.storeErrors] += 1
             if case .corruptBatches(let detail, let offsets) = error {
                 context.post(.damagedBatches(id, offsets, detail))
             }

@@ -143,7 +143,7 @@ extension NodeContext {
     }
 
     private mutating func refuseAsOverloaded(_ step: ParkedStep) {
-        counters.overloaded += 1
+        counters[.overloaded] += 1
         let detail = "too many requests wait for reads from \(identity.name)'s disk: try again after a pause"
         switch step {
         case .request(let channel, _, let header, _): refuse(channel, header.requestID, .overloaded, detail)

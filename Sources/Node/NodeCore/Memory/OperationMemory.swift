@@ -88,7 +88,7 @@ extension RegisterCoordinator {
     }
 
     private mutating func refuse(_ operation: Operation, lacking share: String, _ context: inout NodeContext) {
-        context.counters.overloaded += 1
+        context.counters[.overloaded] += 1
         let detail =
             "\(context.identity.name) has no memory left for this client's \(share): try again after a pause, or raise node.memory"
         finish(operation, .failed(.overloaded, detail), &context)

@@ -46,7 +46,7 @@ extension RegisterCoordinator {
     }
 
     private mutating func refuse(_ operation: Operation, _ cause: PacingCause, _ context: inout NodeContext) {
-        context.counters.overloaded += 1
+        context.counters[.overloaded] += 1
         let detail = "\(context.identity.name) did not start the write: \(cause.text); try again after a pause"
         finish(operation, .failed(.overloaded, detail), &context)
     }

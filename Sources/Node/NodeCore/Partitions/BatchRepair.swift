@@ -35,7 +35,7 @@ extension PartitionReplicas {
         let repair = beginRepair(of: partition, context)
         guard repair.firstIntactPart(of: offsets) != nil else { return }
         if !repair.hasDamage {
-            counters.logsDamaged += 1
+            context.counters[.logsDamagedTotal] += 1
             context.note(
                 .error,
                 "\(context.identity.name)'s replica of partition \(label(id)) is damaged, and is repaired from the other replicas: \(detail)"
@@ -127,7 +127,7 @@ extension PartitionReplicas {
         do throws(StoreError) {
             return .success(try context.store.batches(id, from: from, limit: limit, bytesMax: bytesMax))
         } catch {
-            context.counters.storeErrors += 1
+            context.counters[.storeErrors] += 1
             if case .corruptBatches(let detail, let damaged) = error { recordDamage(id, damaged, detail, &context) }
             return .failure(error)
         }
@@ -190,7 +190,7 @@ extension PartitionReplicas {
         compactor.abandonPass(over: partition.id)
         _ = context.store.apply(.compact(partition.id, run))
         partition.log?.shrink(by: savedBytes)
-        counters.batchesRepaired += UInt64(run.count)
+        context.counters[.batchesRepaired] += UInt64(run.count)
         repair.recordRepair(of: offsets, nowMs: context.nowMs)
         guard !repair.hasDamage else { return }
         partition.isDamaged = false

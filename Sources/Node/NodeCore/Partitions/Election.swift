@@ -244,7 +244,7 @@ extension PartitionReplicas {
         }
         log.facts.epoch = configuration.epoch
         let sequence = context.store.apply(.log(id, log.facts))
-        counters.primariesTaken += 1
+        context.counters[.electionsWon] += 1
         let primary = Primary(
             configuration: configuration, version: version,
             // Who is taken for dead, as mostly the previous primary, leaves the in-sync set at once: to wait until its silence
@@ -309,7 +309,7 @@ extension PartitionReplicas {
             context.nowMs >= partition.nextResignMs
         else { return }
         partition.nextResignMs = context.nowMs + limits.resignPauseMs
-        counters.resignations += 1
+        context.counters[.resignations] += 1
         // First of all it serves nobody any more: the successor may begin at any moment.
         stepDown(partition.id, because: reason, &context)
         nominate(partition, successor, primary.configuration, version: primary.version, &context)

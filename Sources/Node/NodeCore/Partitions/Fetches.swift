@@ -7,7 +7,7 @@ extension PartitionReplicas {
         guard let (partition, primary) = servable(fetch.partition, channel, request, .fetch(fetch), &context) else {
             return
         }
-        counters.fetches += 1
+        context.counters[.fetches] += 1
         serve(
             WaitingFetch(
                 fetch: fetch, channel: channel, request: request, untilMs: context.nowMs + UInt64(fetch.waitMs)),

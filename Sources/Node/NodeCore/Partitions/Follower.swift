@@ -6,7 +6,7 @@ extension PartitionReplicas {
     mutating func receive(_ append: Append, from node: NodeID, _ context: inout NodeContext) {
         let id = append.partition
         guard isWellFormed(append) else {
-            counters.batchesRefused += 1
+            context.counters[.batchesRefused] += 1
             return context.note(
                 .error,
                 "\(context.name(of: node)) shipped batches of partition \(label(id)) that do not follow on each other from offset \(append.previousEnd): it is at fault"
@@ -62,7 +62,7 @@ extension PartitionReplicas {
             guard trim(partition, to: log.facts.highWatermark, for: append, from: node, &context) else { return }
         }
         if let damaged = append.batches.first(where: { !$0.isIntact }) {
-            counters.batchesRefused += 1
+            context.counters[.batchesRefused] += 1
             return context.note(
                 .error,
                 "\(context.name(of: node)) shipped a damaged batch of partition \(label(id)) at offset \(damaged.baseOffset)"
@@ -130,7 +130,7 @@ extension PartitionReplicas {
             if first.baseOffset == partition.log?.facts.firstOffset { partition.follower?.copiedIn = append.epoch }
             for batch in fresh { partition.log?.append(batch) }
             partition.repair?.notePurges(in: fresh)
-            counters.batchesReplicated += UInt64(fresh.count)
+            context.counters[.batchesReplicated] += UInt64(fresh.count)
             partition.lastChange = context.store.apply(.append(partition.id, Array(fresh)))
         }
         let matchedEnd = append.batches.last?.endOffset ?? append.previousEnd
@@ -149,7 +149,7 @@ extension PartitionReplicas {
     ) {
         dropLog(partition.id, because: "\(reason); it is copied again from the primary", livesOn: true, &context)
         partition.follower?.leader = node
-        counters.replicasRecopied += 1
+        context.counters[.replicasRecopied] += 1
         answer(append, to: node, partition, matched: false, end: 0, &context)
     }
 
@@ -206,7 +206,7 @@ extension PartitionReplicas {
     ) {
         let id = partition.id
         guard let end = partition.log?.end, let known = partition.log?.facts.highWatermark else { return }
-        counters.logTruncations += 1
+        context.counters[.logTruncations] += 1
         context.note(
             .warning,
             "\(context.identity.name) cuts partition \(label(id)) from offset \(offset) to \(end): epoch \(append.epoch) has other records there"

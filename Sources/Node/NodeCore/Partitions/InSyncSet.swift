@@ -68,7 +68,7 @@ extension PartitionReplicas {
             primary.proposed.append(configuration.inSync)
         }
         if Mutation.shrinkCountsEarly.isOn { primary.configuration.inSync = configuration.inSync }
-        counters.inSyncChanges += 1
+        context.counters[.inSyncChanges] += 1
         context.write(
             configuration, of: partition.id, over: primary.version,
             for: .partition(partition.id, .changeSet(configuration)))

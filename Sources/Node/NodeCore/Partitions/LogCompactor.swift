@@ -66,7 +66,7 @@ extension PartitionReplicas {
         } catch {
             compactor.pass = nil
             partition.nextCompactionMs = context.nowMs + limits.compactionRetryPauseMs
-            counters.compactionsFailed += 1
+            context.counters[.compactionsFailed] += 1
             if case .store(.corruptBatches(let detail, let offsets)) = error {
                 recordDamage(pass.partition, offsets, detail, &context)
             }
@@ -180,7 +180,7 @@ extension PartitionReplicas {
         if !changed.isEmpty {
             _ = context.store.apply(.compact(partition.id, changed))
             partition.log?.shrink(by: saved)
-            counters.bytesCompacted += UInt64(max(0, saved))
+            context.counters[.bytesCompacted] += UInt64(max(0, saved))
         }
         if isOver || pass.next >= end { finish(pass, partition, log, end, &context) }
     }
@@ -215,8 +215,8 @@ extension PartitionReplicas {
             }
         }
         guard !gone.isEmpty else { return nil }
-        counters.recordsCompacted += UInt64(gone.count)
-        counters.markersPurged += markers
+        context.counters[.recordsCompacted] += UInt64(gone.count)
+        context.counters[.deletionMarkersPurged] += markers
         do throws(WireError) {
             return try batch.compacted(keeping: { !gone.contains($0.offset) }, purging: markers > 0)
         } catch { throw .batch(batch.baseOffset, error) }
@@ -231,7 +231,7 @@ extension PartitionReplicas {
             return
         }
         compactor.pass = nil
-        counters.compactionPasses += 1
+        context.counters[.compactionPasses] += 1
         let beyond = bytes(of: partition.id, from: end, limit: log.end, &context)
         let all = partition.log?.bytes ?? 0
         partition.clean = CleanPart(

@@ -8,7 +8,7 @@ import Wire
 extension PartitionReplicas {
     /// Takes note that reading a log has failed; says whether the reason is damage, which another replica can repair.
     mutating func noticeLogDamage(_ partition: Partition, _ error: StoreError, _ context: inout NodeContext) -> Bool {
-        context.counters.storeErrors += 1
+        context.counters[.storeErrors] += 1
         switch error {
         case .corruptBatches(let detail, let offsets):
             recordDamage(partition.id, offsets, detail, &context)
@@ -20,7 +20,7 @@ extension PartitionReplicas {
         guard !partition.isDamaged else { return true }
         partition.isDamaged = true
         wake(.one(partition.id))
-        if partition.repair == nil { counters.logsDamaged += 1 }
+        if partition.repair == nil { context.counters[.logsDamagedTotal] += 1 }
         context.note(
             .error,
             "\(context.identity.name)'s replica of partition \(label(partition.id)) is replaced as soon as another node is primary: \(error)"
@@ -52,7 +52,7 @@ extension PartitionReplicas {
     mutating func dropDamagedLog(_ partition: Partition, _ context: inout NodeContext) {
         guard !Mutation.damagedCopyKept.isOn else { return }
         partition.isDamaged = false
-        counters.logsReplaced += 1
+        context.counters[.logsReplaced] += 1
         dropLog(partition.id, because: "it is damaged", livesOn: true, &context)
     }
 }

@@ -37,7 +37,7 @@ extension PartitionReplicas {
                     of: follower.node, for: partition.id, nowMs: context.nowMs, patienceMs: limits.appendResendMs)
                 : .max
             guard let allowance else {
-                counters.catchUpsThrottled += 1
+                context.counters[.catchUpsThrottled] += 1
                 return beat(index, partition, primary, &context)
             }
             let (from, bytesMax) = (primary.followers[index].next, min(allowance, limits.appendBytesMax))

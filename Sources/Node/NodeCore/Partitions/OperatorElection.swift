@@ -135,7 +135,7 @@ extension PartitionReplicas {
         elections.running[id] = nil
         let partition = election.partition
         if answer.unclean {
-            counters.uncleanElections += 1
+            context.counters[.uncleanElections] += 1
             context.note(
                 .warning,
                 "\(context.identity.name) is now primary of partition \(label(partition)) by an operator's request, with the records from offset \(answer.firstOffset) up to \(answer.endOffset): acknowledged records after them are lost"

@@ -100,7 +100,7 @@ extension PartitionReplicas {
 
     /// Counts and logs a failed read of a log. `action` completes "cannot … partition".
     func reportFailure(to action: String, _ id: PartitionID, _ error: StoreError, _ context: inout NodeContext) {
-        context.counters.storeErrors += 1
+        context.counters[.storeErrors] += 1
         context.note(.error, "\(context.identity.name) cannot \(action) partition \(label(id)): \(error)")
     }
 }

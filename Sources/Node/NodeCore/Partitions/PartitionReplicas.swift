@@ -13,7 +13,6 @@ struct PartitionReplicas {
     var heartbeats = HeartbeatPace()
     /// Set when the node is about to stop.
     private(set) var isLeaving = false
-    var counters = CoreCounters.Partitions()
     var topicReviews = TopicReviews()
     var catchUp: CatchUpThrottle
     var compactor: LogCompactor
@@ -74,7 +73,7 @@ struct PartitionReplicas {
     mutating func dropLog(_ id: PartitionID, because reason: String, livesOn: Bool, _ context: inout NodeContext) {
         guard let partition = partitions[id], let log = partition.log else { return }
         report(.info, "\(context.identity.name) deletes its replica of", id, ": \(reason)", context)
-        counters.logsDropped += 1
+        context.counters[.logsDropped] += 1
         partition.generation += 1
         partition.repair = nil
         partition.follower?.leader = nil
@@ -265,9 +264,6 @@ struct PartitionReplicas {
     var hasPacedPublishes: Bool { !pacer.isIdle }
 
     var partitionCount: Int { partitions.all.count }
-
-    /// The counters, as a copy.
-    var totals: CoreCounters.Partitions { counters }
 
     /// Whether this node leads partitions that another one could lead.
     var leadsWithOthers: Bool { partitions.all.contains { $0.primary?.configuration.inSync.count ?? 0 > 1 } }

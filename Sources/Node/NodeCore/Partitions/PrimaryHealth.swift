@@ -105,7 +105,7 @@ extension PartitionReplicas {
     }
 
     private mutating func refuse(_ read: LeadershipCheck.Read, of partition: Partition, _ context: inout NodeContext) {
-        counters.unconfirmedReads += 1
+        context.counters[.unconfirmedReads] += 1
         let detail = "no quorum confirms that \(context.identity.name) is primary of partition \(label(partition.id))"
         switch read {
         case .fetch(let waiting): context.refuse(waiting.channel, waiting.request, .notPrimary, detail)

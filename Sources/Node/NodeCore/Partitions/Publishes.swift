@@ -55,13 +55,13 @@ extension PartitionReplicas {
                 "retention has deleted offset \(base) of partition \(label(partition.id)): it is unknown whether this batch of producer \(request.batch.producerID) was written there"
             )
         case .duplicate(let base, let end):
-            counters.duplicatesAnswered += 1
+            context.counters[.publishDuplicates] += 1
             (wait.base, wait.end) = (base, end)
             return acknowledge(wait, primary, &context)
         // Its predecessor may be waiting. The pacer queues this one after it, and the sequence is checked then.
         case .outOfOrder where admission == nil && pacer.hasWaiting(for: partition.id): break
         case .outOfOrder(let expected) where !Mutation.sequenceGapsTaken.isOn:
-            counters.sequenceGaps += 1
+            context.counters[.publishSequenceGaps] += 1
             return context.refuse(
                 channel, id, .sequenceGap,
                 "producer \(request.batch.producerID) sent sequence \(request.batch.sequence), expected \(expected) in partition \(label(partition.id)): start again with a new producer id"
@@ -69,7 +69,7 @@ extension PartitionReplicas {
         default: break
         }
         if let refusal = writeRefusal(partition, primary, context) {
-            if refusal.code == .noQuorum { context.counters.noQuorum += 1 }
+            if refusal.code == .noQuorum { context.counters[.noQuorum] += 1 }
             return context.reply(channel, id, .error(refusal))
         }
         guard primary.produces.count < limits.producesWaitingMax else {
@@ -80,7 +80,7 @@ extension PartitionReplicas {
         case .start: break
         case .wait: return
         case .refuse(let cause):
-            context.counters.overloaded += 1
+            context.counters[.overloaded] += 1
             return context.refuse(
                 channel, id, .overloaded,
                 "\(context.identity.name) did not append the batch: \(cause.text); try again after a pause")
@@ -89,8 +89,8 @@ extension PartitionReplicas {
         batch.baseOffset = end
         batch.epoch = primary.epoch
         batch.appendedMs = max(partition.log?.appendedMs ?? 0, request.batch.appendTime(nowMs: context.wallMs))
-        counters.batchesAppended += 1
-        counters.recordsAppended += UInt64(batch.count)
+        context.counters[.batchesAppended] += 1
+        context.counters[.recordsAppended] += UInt64(batch.count)
         partition.log?.append(batch)
         let sequence = context.store.apply(.append(partition.id, [batch]))
         primary.produces.append(wait)
@@ -112,7 +112,7 @@ extension PartitionReplicas {
                 return true
             } catch { problem = "the batch does not hold what it says: \(error)" }
         }
-        counters.batchesRefused += 1
+        context.counters[.batchesRefused] += 1
         context.refuse(channel, id, .corruptBatch, problem)
         return false
     }
@@ -156,7 +156,7 @@ extension PartitionReplicas {
         // A duplicate may wait behind later records with an earlier end of its time.
         while let index = primary.produces.firstIndex(where: { $0.untilMs <= context.nowMs }) {
             let late = primary.produces.remove(at: index)
-            context.counters.outcomesUnknown += 1
+            context.counters[.outcomesUnknown] += 1
             context.refuse(
                 late.channel, late.request, .outcomeUnknown,
                 "the in-sync replicas did not acknowledge within \(context.limits.operationTimeoutMs) ms: the batch may or may not be kept"

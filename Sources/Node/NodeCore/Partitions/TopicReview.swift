@@ -158,7 +158,7 @@ extension PartitionReplicas {
         let dropped = self.bytes(of: partition.id, from: facts.firstOffset, limit: first, &context)
         // Resting followers have to hear of the new first offset.
         wake(.one(id))
-        counters.recordsRetired += first - facts.firstOffset
+        context.counters[.recordsRetired] += first - facts.firstOffset
         partition.trimmed(to: first, bytes: dropped)
         guard let trimmed = partition.log?.facts else { return }
         holdLog(partition.id, end: 0, until: context.store.apply(.log(partition.id, trimmed)), &context)

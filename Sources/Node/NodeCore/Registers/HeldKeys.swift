@@ -169,7 +169,7 @@ extension RegisterCoordinator {
             else { return }
             resolve(read: operation, by: verdict, &context)
         case .abort:
-            if case .written(let answer) = result, answer.applied { context.counters.transactions.aborted += 1 }
+            if case .written(let answer) = result, answer.applied { context.counters[.transactionsAborted] += 1 }
         }
     }
 

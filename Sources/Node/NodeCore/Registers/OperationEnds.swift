@@ -25,7 +25,7 @@ extension RegisterCoordinator {
         if let (code, detail) = operation.failure, code != .noQuorum, code != .internalError {
             return finish(operation, .failed(code, detail), &context)
         }
-        context.counters.noQuorum += 1
+        context.counters[.noQuorum] += 1
         finish(
             operation,
             .failed(
@@ -35,7 +35,7 @@ extension RegisterCoordinator {
     }
 
     mutating func finishUnknown(_ operation: Operation, _ why: String, _ context: inout NodeContext) {
-        context.counters.outcomesUnknown += 1
+        context.counters[.outcomesUnknown] += 1
         finish(operation, .failed(.outcomeUnknown, "the write may or may not take effect: \(why)"), &context)
     }
 
@@ -95,7 +95,7 @@ extension RegisterCoordinator {
             queues[earlier.key]?.abandon(id)
             releaseMemory(of: earlier, &context)
             remove(earlier, &context)
-            counters.overwritten += 1
+            context.counters[.writesOverwritten] += 1
             give(.written(answer), to: earlier.requester, &context)
         }
         operation.overwritten = []

@@ -158,7 +158,7 @@ extension RegisterCoordinator {
         {
             return false
         }
-        counters.fastPaths += 1
+        context.counters[.fastPaths] += 1
         operation.ballot = path.ballot
         operation.newest = path.newest
         if Mutation.fastMismatchFromMemory.isOn, case .write(let wanted, _) = operation.goal,

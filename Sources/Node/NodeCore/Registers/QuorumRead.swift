@@ -74,7 +74,7 @@ extension RegisterCoordinator {
             return read(operation, &context)
         }
         if let newest, newest.isExpiryInDoubt(atMs: operation.stampMs) {
-            counters.serialReads += 1
+            context.counters[.serialReads] += 1
             return prepare(operation, .read, &context)
         }
         let holders = operation.holders
@@ -83,7 +83,7 @@ extension RegisterCoordinator {
             return finishRead(operation, newest, &context)
         }
         // The newest copy is not at a majority yet: written back, it is, and no later read can miss it.
-        counters.readRepairs += 1
+        context.counters[.readRepairs] += 1
         operation.phase = .writingBack(newest)
         operation.ballot = newest.ballot
         ask(
@@ -100,7 +100,7 @@ extension RegisterCoordinator {
         else { return }
         for (index, node) in operation.replicas.enumerated()
         where stale & 1 << index != 0 && node != context.identity.id {
-            counters.readRepairs += 1
+            context.counters[.readRepairs] += 1
             context.outputs.append(
                 .send(
                     node, .oneWay,

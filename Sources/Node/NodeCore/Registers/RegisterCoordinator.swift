@@ -5,7 +5,6 @@ import Wire
 /// for everything that depends on what is there (Rystsov 2018).
 struct RegisterCoordinator {
     let limits: CoreLimits.Coordinator
-    var counters = CoreCounters.Coordinator()
     /// The operations in flight.
     var operations = OperationTable()
     /// Those of one key take turns.
@@ -39,7 +38,7 @@ struct RegisterCoordinator {
                 to: requester, &context)
         }
         guard operations.count < min(context.limits.operationsMax, OperationTable.slotsMax) else {
-            context.counters.overloaded += 1
+            context.counters[.overloaded] += 1
             return give(
                 .failed(
                     .overloaded,
@@ -67,13 +66,13 @@ struct RegisterCoordinator {
         context.operationsInFlight = operations.count
         switch goal {
         case .scan:
-            counters.scans += 1
+            context.counters[.scans] += 1
             return startScan(operation, &context)
         case .fanOut, .read(.local): return run(operation, &context)
         case .hold, .release: break
-        case .read, .deliver, .settle: counters.reads += 1
+        case .read, .deliver, .settle: context.counters[.reads] += 1
         case .write(let change, _):
-            counters.writes += 1
+            context.counters[.writes] += 1
             if case .put(let value, _, _) = change, !holdValue(bytes: value.count, for: operation, &context) { return }
         }
         if queues[key, default: KeyQueue()].enter(operation.id, operation.access) { run(operation, &context) }
@@ -252,7 +251,7 @@ struct RegisterCoordinator {
             } else if operation.answered != yes {
                 if Mutation.readAnswersAfterRefusedWriteBack.isOn { return finish(operation, .read(newest), &context) }
                 // Something stood against the write-back: only a prepare says what is true now.
-                counters.serialReads += 1
+                context.counters[.serialReads] += 1
                 prepare(operation, .read, &context)
             }
         case .preparing(let purpose):
@@ -421,7 +420,7 @@ struct RegisterCoordinator {
             announce(cell.version, of: operation, &context)
             propose(operation, cell, ballot: operation.ballot, .ownWrite, &context)
         case .refuse:
-            counters.conditionsRefused += 1
+            context.counters[.conditionsRefused] += 1
             let current = newest?.judged(atMs: operation.stampMs).visible
             let result = OperationResult.written(
                 WriteAnswer(applied: false, version: nil, expiryMs: nil, current: current))
@@ -468,7 +467,7 @@ struct RegisterCoordinator {
             // What became of earlier versions still has to be found out: written again, one of them could come back.
             return again(operation, renewedPurpose(operation), &context)
         }
-        counters.resolves += 1
+        context.counters[.resolves] += 1
         again(operation, .resolve, &context)
     }
 

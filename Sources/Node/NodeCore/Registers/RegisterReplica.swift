@@ -5,7 +5,6 @@ import Wire
 struct RegisterReplica {
     let limits: CoreLimits.Replica
     private var promisePeriod = CachePeriod()
-    var counters = CoreCounters.Replica()
     /// Who hears of changed keys.
     var subscriptions = Subscriptions()
     /// What a change of the ring gives this node.
@@ -127,7 +126,7 @@ struct RegisterReplica {
                 return (.error(ErrorMessage(code: .invalid, detail: "a \(message.type) is not for a replica")), nil)
             }
         } catch {
-            context.counters.storeErrors += 1
+            context.counters[.storeErrors] += 1
             if Mutation.failedReadIsEmpty.isOn, case .io = error, case .replicaRead = message {
                 return (.replicaState(ReplicaState(accepted: nil, promised: .zero)), nil)
             }
@@ -213,7 +212,7 @@ struct RegisterReplica {
     }
 
     private mutating func recovering(_ context: inout NodeContext) -> Message {
-        context.counters.recoveringRefused += 1
+        context.counters[.recoveringRefused] += 1
         return .error(
             ErrorMessage(code: .recovering, detail: "\(context.identity.name) is still recovering this key range")
         )
@@ -238,7 +237,7 @@ struct RegisterReplica {
             )
         }
         if let reason = context.overloadReason {
-            context.counters.overloaded += 1
+            context.counters[.overloaded] += 1
             return (.error(ErrorMessage(code: .overloaded, detail: reason)), nil)
         }
         // A node that loses its promises knows by the ceiling how high they may have been.

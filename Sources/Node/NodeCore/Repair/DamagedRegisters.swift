@@ -72,10 +72,10 @@ extension RegisterReplica {
         }
         guard !damaged.holds(key) else { return true }
         guard damaged.count < limits.damagedRegistersMax else {
-            counters.recoveriesDeferred += 1
+            context.counters[.recoveriesPostponed] += 1
             return true
         }
-        counters.registersDamaged += 1
+        context.counters[.registersDamagedTotal] += 1
         damaged.add(key)
         context.note(.warning, "\(context.identity.name) recovers a damaged key from the other replicas: \(error)")
         return true
@@ -151,12 +151,12 @@ extension RegisterReplica {
         context.gate.wrote(key, context.store.apply(.register(key, state)))
         context.reportStored(key, state)
         damaged.remove(key)
-        counters.registersRecovered += 1
+        context.counters[.registersRecovered] += 1
     }
 
     private mutating func recoveryFailed(_ key: Key, _ context: inout NodeContext) {
         guard let failures = damaged[key]?.failures else { return }
-        counters.recoveryRetries += 1
+        context.counters[.recoveryRetries] += 1
         let nextMs = context.nowMs + min(100 << min(failures, 10), limits.recoveryRetryPauseMaxMs)
         damaged[key]?.failures = failures + 1
         damaged[key]?.nextMs = nextMs

@@ -74,7 +74,7 @@ struct ExpirySweep {
         guard context.isLoaded(.registers(query), orPark: .job(.expirySweep)) else { return }
         let page: RegisterPage
         do throws(StoreError) { page = try context.store.registers(query) } catch {
-            context.counters.storeErrors += 1
+            context.counters[.storeErrors] += 1
             _ = context.noticeDamage(error)
             return end(pass, nowMs: context.nowMs)
         }

@@ -69,7 +69,7 @@ extension AntiEntropy {
             if latest[hint.key] == hint.accepted.ballot {
                 hints.targets[index].ahead.append(hint)
             } else {
-                counters.hintsSuperseded += 1
+                context.counters[.hintsSuperseded] += 1
                 forgetHint(hint, context)
             }
         }
@@ -132,7 +132,7 @@ extension AntiEntropy {
 
     private mutating func hintDelivered(_ hint: Hint, at index: Int, _ context: inout NodeContext) {
         hints.targets[index].inFlight[hint.place] = nil
-        counters.hintsReplayed += 1
+        context.counters[.hintsReplayed] += 1
         forgetHint(hint, context)
     }
 

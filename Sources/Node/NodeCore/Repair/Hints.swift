@@ -12,10 +12,10 @@ extension AntiEntropy {
         guard context.store.readOnlyReason == nil, context.store.backlogBytes < context.limits.backlogBytesMax,
             hints.targets[index].bytes + hint.bytes <= limits.hintBytesMax
         else {
-            counters.hintsDropped += 1
+            context.counters[.hintsDropped] += 1
             return nil
         }
-        counters.hintsLeft += 1
+        context.counters[.hintsLeft] += 1
         // What the count after a restart has not come to yet, it will find.
         if hints.countedTo.map({ !$0.lexicographicallyPrecedes(hint.place.bytes) }) ?? true {
             hints.targets[index].add(hint)
@@ -92,13 +92,13 @@ extension AntiEntropy {
             } catch {
                 guard case .corrupt(_, let place?) = error, place.isLocal else {
                     hints.readableMs = context.nowMs + limits.hintUnreadablePauseMs
-                    context.counters.storeErrors += 1
+                    context.counters[.storeErrors] += 1
                     context.note(.error, "\(context.identity.name) cannot read the hints that it keeps: \(error)")
                     return nil
                 }
                 // What it stood for is left to anti-entropy; the others are read again at once.
                 _ = context.store.apply(.forget(place))
-                counters.hintsDropped += 1
+                context.counters[.hintsDropped] += 1
                 context.note(.warning, "\(context.identity.name) drops a damaged hint: \(error)")
             }
         }
@@ -125,7 +125,7 @@ extension AntiEntropy {
             // One that is being delivered ends by itself.
             guard hints.targets[index].inFlight[hint.place] == nil else { return true }
             forgetHint(hint, context)
-            counters.hintsDropped += 1
+            context.counters[.hintsDropped] += 1
             return true
         }
         hints.targets[index].oldestMs = kept.first?.accepted.ballot.time.milliseconds

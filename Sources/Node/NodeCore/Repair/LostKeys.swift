@@ -22,7 +22,7 @@ extension RegisterReplica {
             } else if Mutation.lostKeyIsForgotten.isOn {
                 _ = context.store.apply(.forget(key))
             } else if damaged.count < limits.damagedRegistersMax {
-                counters.registersDamaged += 1
+                context.counters[.registersDamagedTotal] += 1
                 damaged.add(key)
             }
         }

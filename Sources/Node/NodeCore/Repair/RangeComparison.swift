@@ -126,7 +126,6 @@ struct RangeComparison {
 /// register that differs is settled by a serial read.
 struct AntiEntropy {
     let limits: CoreLimits.Repair
-    var counters = CoreCounters.Repair()
     var hints = HintTable()
     var comparison: RangeComparison
     var trees = TreeServer()
@@ -180,7 +179,7 @@ struct AntiEntropy {
         comparison.restart()
         comparison.status.isRunning = true
         comparison.beganMs = context.nowMs
-        counters.repairs += 1
+        context.counters[.repairRuns] += 1
         if context.ring?.next == nil { layOut(context) }
     }
 
@@ -253,8 +252,8 @@ struct AntiEntropy {
         let failed = comparison.failed.count
         comparison.status.rangesDone += UInt32(clamping: peers.count - failed)
         comparison.status.rangesFailed += UInt32(clamping: failed)
-        counters.rangesCompared += UInt64(peers.count - failed)
-        counters.rangesNotCompared += UInt64(failed)
+        context.counters[.repairRanges] += UInt64(peers.count - failed)
+        context.counters[.repairRangesFailed] += UInt64(failed)
         comparison.peersOfRange = nil
     }
 
@@ -403,7 +402,7 @@ struct AntiEntropy {
         }
         for leaf in 0..<whole {
             let others = peers.filter { comparison.trees[$0]?.leaves[leaf] != own.leaves[leaf] }
-            counters.leavesDiffering += UInt64(others.count)
+            context.counters[.repairLeavesDiffering] += UInt64(others.count)
             if !others.isEmpty, own.counts[leaf] > limits.treeLeafKeysMax, count > 1 {
                 comparison.sections.append(part(leaf..<leaf + 1, of: others, isFirstLook: false))
             } else if let run = differing, run.peers == others, run.leaves.upperBound == leaf {
@@ -426,7 +425,7 @@ struct AntiEntropy {
 
     private mutating func noteCompared(_ keys: Int, _ context: inout NodeContext) {
         comparison.status.keysCompared += UInt64(keys)
-        counters.keysCompared += UInt64(keys)
+        context.counters[.repairKeysCompared] += UInt64(keys)
     }
 
     // MARK: Keys
@@ -488,7 +487,7 @@ struct AntiEntropy {
             own = RangePage(
                 items: page.items.map { RangePage.Item(key: $0.key, state: $0.state) }, hasMore: page.hasMore)
         } catch {
-            context.counters.storeErrors += 1
+            context.counters[.storeErrors] += 1
             if !context.noticeDamage(error) {
                 context.note(.error, "\(context.identity.name) cannot compare its registers: \(error)")
             }
@@ -516,7 +515,7 @@ struct AntiEntropy {
             sum + item.key.bytes.count + 64 + (item.state.accepted?.cell.contentBytes ?? 0)
         }
         comparison.status.bytes += UInt64(bytes)
-        counters.repairBytes += UInt64(bytes)
+        context.counters[.repairBytes] += UInt64(bytes)
         // Live traffic keeps its share of the disk and the wires.
         comparison.resumeMs = context.nowMs + UInt64(bytes) * 1_000 / UInt64(max(limits.repairBytesPerSecond, 1))
     }
@@ -538,7 +537,7 @@ struct AntiEntropy {
         comparison.settling -= 1
         if case .read = result {
             comparison.status.keysRepaired += 1
-            counters.keysRepaired += 1
+            context.counters[.repairKeysRepaired] += 1
         } else {
             comparison.failed.formUnion(comparison.peers)
         }

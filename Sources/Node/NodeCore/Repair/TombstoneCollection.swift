@@ -26,13 +26,13 @@ extension RegisterReplica {
                     let state = try storedState(item.key, context).promising(context.promises.listed(for: item.key))
                     isConfirmed = state.accepted?.ballot == item.ballot && context.isDroppable(state)
                 } catch {
-                    context.counters.storeErrors += 1
+                    context.counters[.storeErrors] += 1
                     // It is not agreed to; the others of the question are.
                     if !noticeDamage(item.key, error, &context) { throw error }
                 }
             }
             if isConfirmed, request.isAgreed {
-                counters.tombstonesDropped += 1
+                context.counters[.tombstonesDropped] += 1
                 context.gate.wrote(item.key, context.store.apply(.forget(item.key)))
             }
             confirmed.append(isConfirmed)

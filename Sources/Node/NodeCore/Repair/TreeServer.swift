@@ -57,7 +57,7 @@ extension AntiEntropy {
     }
 
     private func refuseTree(_ channel: ChannelID, _ request: RequestID, _ context: inout NodeContext) {
-        context.counters.recoveringRefused += 1
+        context.counters[.recoveringRefused] += 1
         context.refuse(
             channel, request, .recovering, "\(context.identity.name) is still recovering this key range")
     }
@@ -96,7 +96,7 @@ extension AntiEntropy {
         if let sequence = context.gate.needed(for: page), sequence > job.needed ?? .start { job.needed = sequence }
         job.tree.add(page, keysMax: treeKeysMax(startedMs: job.startedMs, context))
         if job.tree.isDone {
-            counters.treesMade += 1
+            context.counters[.repairTreesBuilt] += 1
             context.answerAsReplica(
                 .tree(Tree(leaves: job.tree.leaves)), needing: job.needed, to: job.channel, job.request)
         } else {
@@ -129,7 +129,7 @@ extension AntiEntropy {
             return page
         } catch {
             trees.keysLeft -= 1
-            context.counters.storeErrors += 1
+            context.counters[.storeErrors] += 1
             if !context.noticeDamage(error) {
                 context.note(.error, "\(context.identity.name) cannot compare its registers: \(error)")
             }

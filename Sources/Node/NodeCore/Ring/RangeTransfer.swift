@@ -158,13 +158,13 @@ extension RegisterReplica {
                     context.gate.wrote(item.key, sequence)
                     transfer.lastChange = sequence
                 }
-                counters.keysCleared += UInt64(page.items.count)
+                context.counters[.keysCleared] += UInt64(page.items.count)
                 left -= page.items.count + 1
                 transfer.clearedTo = page.hasMore ? page.items.last?.key : nil
                 if !page.hasMore { transfer.toClear.removeFirst() }
             }
         } catch {
-            context.counters.storeErrors += 1
+            context.counters[.storeErrors] += 1
             // What is damaged need not be read to be dropped.
             if case .corrupt(_, let key?) = error { return context.gate.wrote(key, context.store.apply(.forget(key))) }
             return context.note(
@@ -268,7 +268,7 @@ extension RegisterReplica {
         }
         // Live traffic keeps its share of the disks and the wires: the replicas rest for as long as a page took them,
         // however slow they are at the moment.
-        counters.bytesCopied += UInt64(bytes)
+        context.counters[.transferBytes] += UInt64(bytes)
         let bytesMs = UInt64(bytes * 1_000 / max(limits.copyBytesPerSecond, 1))
         let keysMs = UInt64(merged.states.count * 1_000 / max(limits.copyKeysPerSecond, 1))
         let tookMs = context.nowMs - self[purpose].askedMs
@@ -286,7 +286,7 @@ extension RegisterReplica {
             answer != nil && node != context.identity.id && !transfer.covered.contains(node)
                 && !context.peers.lacks(.sixthRelease, at: node)
         }.map(\.0)
-        guard !senders.isEmpty, !TransactionMutation.copyWithoutFloor.isOn else { return }
+        guard !senders.isEmpty, !Mutation.copyWithoutFloor.isOn else { return }
         transfer.covered += senders
         let now = context.stamp()
         context.raiseCeiling(for: now)
@@ -317,7 +317,7 @@ extension RegisterReplica {
             let items = own.items.map { RangePage.Item(key: $0.key, state: $0.state) }
             return RangeMerge(pages, range: range, visiting: RangePage(items: items, hasMore: own.hasMore))
         } catch {
-            context.counters.storeErrors += 1
+            context.counters[.storeErrors] += 1
             if !noticeDamage(nil, error, &context) {
                 context.note(.error, "\(context.identity.name) cannot read the keys that it recovers: \(error)")
             }
@@ -352,7 +352,7 @@ extension RegisterReplica {
         } else {
             self[purpose].after = nil
             self[purpose].done += 1
-            counters.rangesCopied += 1
+            context.counters[.transferRangesCopied] += 1
             switch purpose {
             case .ringChange:
                 keepTransferFact(context)
@@ -385,7 +385,7 @@ extension RegisterReplica {
                 if TransactionMutation.transferDropsIntent.isOn { state.accepted?.cell.intent = nil }
                 state.promised = max(state.promised, accepted.ballot)
             }
-            counters.keysCopied += 1
+            context.counters[.transferKeys] += 1
             guard state != own else { return }
             context.raiseCeiling(for: state.promised.time)
             let sequence = context.store.apply(.register(key, state))
@@ -394,7 +394,7 @@ extension RegisterReplica {
             self[purpose].lastChange = sequence
         } catch {
             self[purpose].hasFailed = true
-            context.counters.storeErrors += 1
+            context.counters[.storeErrors] += 1
             guard !noticeDamage(key, error, &context) else { return }
             context.note(.error, "\(context.identity.name) cannot copy a key: \(error)")
         }

@@ -34,7 +34,7 @@ struct RollbackPolicy {
 
     /// Logs and counts a rollback, and returns whether the node recovers from the other nodes.
     func decideRecovery(reportedBy evidence: String, _ context: inout NodeContext) -> Bool {
-        context.counters.rollbacks += 1
+        context.counters[.rollbacks] += 1
         let finding = "\(context.identity.name) runs on an older copy of its data directory (\(evidence))"
         if origin == .rollbackAccepted || context.ring?.allMembers.count == 1 {
             context.note(

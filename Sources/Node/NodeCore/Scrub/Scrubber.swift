@@ -157,7 +157,7 @@ struct Scrubber {
 
     /// Returns true if a failed read is to be repeated, and false if the rest of its log or index is to be skipped.
     private mutating func retries(after error: StoreError, _ context: inout NodeContext) -> Bool {
-        context.counters.storeErrors += 1
+        context.counters[.storeErrors] += 1
         failedAttempts += 1
         resumeMs = context.nowMs + limits.retryPauseMs.lowerBound
         guard failedAttempts >= limits.readAttemptsMax else { return true }

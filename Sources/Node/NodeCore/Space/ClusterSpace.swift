@@ -76,7 +76,7 @@ extension NodeContext {
         else { return }
         var page: RegisterPage?
         do throws(StoreError) { page = try store.registers(query) } catch {
-            counters.storeErrors += 1
+            counters[.storeErrors] += 1
             _ = noticeDamage(error)
         }
         space.census.count(page, nowMs: nowMs)

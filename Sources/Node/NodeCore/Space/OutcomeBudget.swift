@@ -38,7 +38,7 @@ extension NodeContext {
                 (levels.all, "another outcome")
             }
         guard let node = indispensableReplicas(of: key, where: { $0.outcomePercent >= level }).first else { return nil }
-        counters.transactions.outcomesRefused += 1
+        counters[.outcomesRefused] += 1
         return ErrorMessage(
             code: .overloaded,
             detail: "the disk budget for idempotency keys on \(name(of: node)) has no room for \(subject), "

@@ -11,7 +11,7 @@ struct TimerMove {
     private var records: [UInt32: [Record]] = [:]
     private var bytes = 0
     /// What a commit adds to the node's counters.
-    private(set) var counts = TimerCounters()
+    private(set) var counts = CounterTable<TimerCounter>()
 
     /// Packs timers into as few transactions as the limits allow. In each, the records without a key share one partition.
     static func moves(of timers: [DueTimer], to topic: TopicRegister, _ context: inout NodeContext) throws(WireError)
@@ -58,8 +58,8 @@ struct TimerMove {
             checks.append(check)
             writes.append(.init(key: timer.key, kind: .put, value: try schedule.encoded()))
             for record in fired { records[route(record, to: nil), default: []].append(record) }
-            counts.fired += UInt64(fired.count)
-            counts.skips += hasSkipped ? 1 : 0
+            counts[.scheduleRecordsAppended] += UInt64(fired.count)
+            counts[.scheduleSkips] += hasSkipped ? 1 : 0
         case .record(let id, let dueMs, let waiting):
             bytes += waiting.record.encodedCount
             let isFull =
@@ -76,7 +76,7 @@ struct TimerMove {
             }
             if TimerMutation.retentionCountsDelay.isOn, waiting.record.timestampMs + topic.retentionMs < nowMs { break }
             records[route(waiting.record, to: waiting.partition), default: []].append(waiting.record)
-            counts.appended += 1
+            counts[.delayedRecordsAppended] += 1
         }
         return true
     }

@@ -23,7 +23,7 @@ struct TimerMover {
     /// When `ready` is filled again, by the monotonic clock.
     private var reviewMs = UInt64.max
     private var searchRetryMs: UInt64 = 0
-    private var counters = TimerCounters()
+    private var counters = CounterTable<TimerCounter>()
 
     init(limits: CoreLimits.Timers) {
         shares = RoundShares(limits: limits)
@@ -72,9 +72,9 @@ struct TimerMover {
         shares.end(name)
         if let next = shares.resume() { ready.insert(next, at: min(1, ready.count)) }
         lanes[name]?.endRound(failure: round.failure, hadConflict: round.hadConflict, context)
-        if round.hadConflict { counters.conflicts += 1 }
+        if round.hadConflict { counters[.timerConflicts] += 1 }
         if let failure = round.failure {
-            counters.failures += 1
+            counters[.timerFailures] += 1
             if lanes[name]?.overdueMs(context) ?? 0 > Self.warningMs,
                 warned.insert(name).inserted
             {
@@ -153,7 +153,7 @@ struct TimerMover {
             return true
         }
         let (due, unreadable) = lane.select(from: page, context)
-        counters.unreadable += UInt64(unreadable.count)
+        counters[.timersUnreadable] += UInt64(unreadable.count)
         if let key = unreadable.first {
             context.note(.error, "timer \(key.description.debugDescription) has an unknown format and does not fire")
         }
@@ -168,7 +168,7 @@ struct TimerMover {
 
     private static func page(_ query: RegisterQuery, _ context: inout NodeContext) -> RegisterPage? {
         do throws(StoreError) { return try context.store.registers(query) } catch {
-            context.counters.storeErrors += 1
+            context.counters[.storeErrors] += 1
             _ = context.noticeDamage(error)
             return nil
         }

@@ -33,7 +33,8 @@ struct TimerRound {
     var isOver: Bool { outstanding == 0 }
 
     mutating func handle(
-        _ step: Step, _ result: OperationResult, _ counters: inout TimerCounters, _ context: inout NodeContext
+        _ step: Step, _ result: OperationResult, _ counters: inout CounterTable<TimerCounter>,
+        _ context: inout NodeContext
     ) {
         outstanding -= 1
         failure = failure ?? result.error
@@ -45,7 +46,7 @@ struct TimerRound {
             if case .value(let bytes) = found.cell.content { pauses.append(TimerPause(bytes)) }
         case (.move(let index), _):
             guard case .transacted(let outcome)? = result.response else { break }
-            if outcome.failures.isEmpty { counters.add(committed: moves[index].counts) }
+            if outcome.failures.isEmpty { counters.add(moves[index].counts) }
             // A replaced record is no sign of another mover, so it does not end a takeover.
             let replaced = moves[index].replaced(given: outcome.failures)
             if outcome.failures.count > replaced.count { hadConflict = true }

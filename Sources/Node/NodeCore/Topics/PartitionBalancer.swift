@@ -169,7 +169,7 @@ extension TopicAdmin {
     private mutating func writeTarget(of move: MoveQueue.Move, _ context: inout NodeContext) {
         var configuration = move.partition.configuration
         configuration.target = move.replicas == configuration.replicas ? [] : move.replicas
-        counters.targetsSet += 1
+        context.counters[.partitionTargetsSet] += 1
         context.write(configuration, of: move.partition.id, over: move.partition.version, for: .balance(.target(move)))
     }
 

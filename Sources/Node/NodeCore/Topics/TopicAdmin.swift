@@ -58,7 +58,6 @@ struct TopicProcedure {
 
 struct TopicAdmin {
     let limits: CoreLimits.Topics
-    var counters = CoreCounters.Topics()
     /// Requests about topics that take several register operations.
     var procedures: [ProcedureID: TopicProcedure] = [:]
     var nextProcedure: UInt64 = 0

@@ -73,7 +73,7 @@ struct SlotSweep {
                 for item in page.items { context.reportStored(item.key, item.state) }
                 searchedTo = page.hasMore ? page.items.last?.key.bytes : nil
             } catch {
-                context.counters.storeErrors += 1
+                context.counters[.storeErrors] += 1
                 _ = context.noticeDamage(error)
                 return
             }

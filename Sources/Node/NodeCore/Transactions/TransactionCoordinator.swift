@@ -218,7 +218,7 @@ struct TransactionCoordinator {
                 requests[$0].map { group.add($0) } ?? false
             }
         }
-        context.counters.transactions.shared += UInt64(group.members.count - 1)
+        context.counters[.transactionsShared] += UInt64(group.members.count - 1)
         let turn = TransactionTurn(
             TransactionAttempt(of: group, claim: claim), carrying: streaks.takeReleases(of: group.keysToHold, context))
         for member in group.members {
@@ -299,7 +299,7 @@ struct TransactionCoordinator {
         {
             return finish(request, .error(request.lastFailure ?? error), &context)
         }
-        context.counters.transactions.retries += 1
+        context.counters[.transactionRetries] += 1
         let boundMs = min(context.limits.coordinator.retryPauseMaxMs, 2 << UInt64(min(request.failures, 10)))
         request.phase = .pausing(untilMs: context.nowMs + context.random.next() % max(boundMs, 1))
         if request.failures == 1, error.code == .contended, request.sixteenths(context) < 12 {
@@ -352,7 +352,7 @@ struct TransactionCoordinator {
     /// A commit proves that all holds have succeeded. The earlier plans free their slots only now, in the commit's sync.
     private mutating func confirmReleases(carriedBy turn: TransactionTurn, _ context: inout NodeContext) {
         for kept in exchange(&turn.carried, with: []) {
-            context.counters.transactions.releasesCarried += 1
+            context.counters[.releasesCarried] += 1
             let end = completions[kept.completion]?.work.handle(
                 kept.item, of: .releasing, .answers([.done]), primaries, &context)
             conclude(end, ofCompletion: kept.completion, &context)
@@ -440,7 +440,7 @@ struct TransactionCoordinator {
             slots.putBack(slot)
         case (let slot?, _): slots.putBackUnknown(slot.number)
         case (nil, _):
-            if case .finished(.some) = end { context.counters.transactions.recovered += 1 }
+            if case .finished(.some) = end { context.counters[.transactionsRecovered] += 1 }
             sweep.endRecovery(of: work.slot, context)
         }
         guard let startedMs = completion.waiting.compactMap({ requests[$0]?.startedMs }).max(),
@@ -512,10 +512,10 @@ struct TransactionCoordinator {
     private func reply(to request: Request, _ response: Message, _ context: inout NodeContext) {
         guard let id = request.replyTo.take() else { return }
         switch response {
-        case .transacted(let outcome) where outcome.isReplayed: context.counters.transactions.replayed += 1
-        case .transacted(let outcome) where outcome.failures.isEmpty: context.counters.transactions.committed += 1
-        case .transacted: context.counters.transactions.refused += 1
-        default: context.counters.transactions.failed += 1
+        case .transacted(let outcome) where outcome.isReplayed: context.counters[.transactionsReplayed] += 1
+        case .transacted(let outcome) where outcome.failures.isEmpty: context.counters[.transactionsCommitted] += 1
+        case .transacted: context.counters[.transactionsRefused] += 1
+        default: context.counters[.transactionsFailed] += 1
         }
         context.reply(request.channel, id, response)
     }

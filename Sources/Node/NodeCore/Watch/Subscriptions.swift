@@ -78,7 +78,7 @@ extension RegisterReplica {
             untilMs: context.nowMs + context.limits.subscriptionMs,
             max: limits.subscriptionsMax)
         guard let known else {
-            context.counters.overloaded += 1
+            context.counters[.overloaded] += 1
             return .error(
                 ErrorMessage(
                     code: .overloaded,

@@ -9,7 +9,6 @@ import Wire
 /// of a node outside the ring: it may be of another cluster, whose later keys a restored one has never had.
 struct WatchHub {
     let limits: CoreLimits.Watches
-    var counters = CoreCounters.Watches()
     private var watches = PrefixMap<Watch>()
     private var feeds = WatchFeeds()
     /// The prefixes of the watches, by the time of their next timed step.
@@ -150,7 +149,7 @@ struct WatchHub {
             return due.schedule(Key(watch.prefix), byMs: waiter.untilMs)
         }
         watch.usedMs = context.nowMs
-        counters.watchEvents += UInt64(items.count)
+        context.counters[.watchEvents] += UInt64(items.count)
         context.reply(
             waiter.channel, waiter.request,
             .watchAnswer(

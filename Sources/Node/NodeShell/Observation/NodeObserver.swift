@@ -264,10 +264,10 @@ final class NodeObserver {
     func expectTick(atMs: UInt64) { delays.expectTick(atMs: atMs) }
 
     /// Time has passed. Returns the connections that were written to.
-    func tick(_ statistics: () -> NodeStatistics, _ counters: () -> CoreCounters) -> [Connection] {
+    func tick(_ statistics: () -> NodeStatistics, _ counters: () -> CounterTable<CoreCounter>) -> [Connection] {
         let nowMs = SystemClock.monotonicMs
         if delays.tick(nowMs: nowMs) {
-            sampleDelays(statistics, NodeStatistics(items: counters().items), nowMs: nowMs)
+            sampleDelays(statistics, counters(), nowMs: nowMs)
             checkDirectory()
         }
         pings.tick(nowMs: nowMs)
@@ -277,12 +277,12 @@ final class NodeObserver {
         return taps.tick(nowMs: nowMs)
     }
 
-    private func sampleDelays(_ statistics: () -> NodeStatistics, _ counters: NodeStatistics, nowMs: UInt64) {
+    private func sampleDelays(_ statistics: () -> NodeStatistics, _ counters: CounterTable<CoreCounter>, nowMs: UInt64)
+    {
         // `statistics` reads `delays`, which therefore must not be in the middle of a change.
         var sampled = delays
         sampled.sample(
-            requests.latencies, inSyncChanges: counters[.inSyncChanges] ?? 0,
-            noQuorum: counters[.noQuorum] ?? 0, nowMs: nowMs
+            requests.latencies, inSyncChanges: counters[.inSyncChanges], noQuorum: counters[.noQuorum], nowMs: nowMs
         ) { statistics()[.partitionsLed] ?? 0 }
         delays = sampled
     }

@@ -9,7 +9,9 @@ struct StatisticsHistory {
     static let samplesMax = 360
 
     /// Counters of which each interval's increase is kept.
-    static let counters: [Statistic] = [.fetches, .recordsAppended, .wireBytesIn, .wireBytesOut]
+    static let counters: [Statistic] = [
+        CoreCounter.fetches.statistic, CoreCounter.recordsAppended.statistic, .wireBytesIn, .wireBytesOut,
+    ]
 
     /// Names of the series.
     static let series: [String] =

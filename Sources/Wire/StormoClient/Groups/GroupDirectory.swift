@@ -83,7 +83,7 @@ struct GroupDirectory: Sendable {
     }
 
     private func contended(_ what: String) -> ClientError {
-        client.router.engine.counters.overloaded.count()
+        client.router.engine.counters.count(.overloaded)
         return .overloaded("others keep changing \(what)")
     }
 

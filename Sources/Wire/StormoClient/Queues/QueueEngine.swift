@@ -161,7 +161,7 @@ actor QueueEngine {
         if let result { return try result.get() }
         // The queue may be gone, but a node may still have the outcome of an earlier try.
         guard scheduler.closure == nil else { return try await client.sendOnce(request) }
-        client.router.engine.counters.overloaded.count()
+        client.router.engine.counters.count(.overloaded)
         throw .overloaded("the transaction got no turn in partition \(partition) of queue '\(name)'")
     }
 

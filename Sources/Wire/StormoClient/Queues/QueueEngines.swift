@@ -71,7 +71,7 @@ extension StormoClient {
 
     /// Counts a refusal for a bound of queues, and returns its error.
     func overloadedQueue(_ detail: String) -> QueueError {
-        router.engine.counters.overloaded.count()
+        router.engine.counters.count(.overloaded)
         return .cluster(.overloaded(detail))
     }
 }

@@ -71,7 +71,7 @@ final class QueueSignals: Sendable {
                 Task.detached { if await engine?.observe(signals) == false { self.handle(.missed(follower)) } }
             case .catchUp(let follower, let readsLogs):
                 let engine = state.engines[follower]
-                if readsLogs { router.counters.queuePolls.count() }
+                if readsLogs { router.counters.count(.queuePolls) }
                 Task.detached {
                     self.handle(.caughtUp(follower, hasSucceeded: await engine?.catchUp(readsLogs: readsLogs) ?? true))
                 }

@@ -22,7 +22,7 @@ final class ClusterRefresher {
             return
         }
         isAsking = true
-        engine.counters.refreshes.count()
+        engine.counters.count(.refreshes)
         let timeoutMs = engine.configuration.operationTimeoutMs
         engine.send(
             Operation(

@@ -49,7 +49,7 @@ final class LostWriteSearch: @unchecked Sendable {
         (self.subject, self.operation, self.error) = (subject, operation, error)
         (self.until, self.engine) = (until, engine)
         operation.search = ObjectIdentifier(self)
-        engine.counters.lostWrites.count()
+        engine.counters.count(.lostWrites)
     }
 
     /// Whether the present task's write needs a bound on its version, so that it can be looked for.
@@ -172,7 +172,7 @@ final class LostWriteSearch: @unchecked Sendable {
     private func giveUp() { if isWanted, operation.inFlight == 0 { Self.endUnknown(operation, error, engine) } }
 
     private static func endUnknown(_ operation: Operation, _ error: ClientError, _ engine: RouterEngine) {
-        engine.counters.outcomesUnknown.count()
+        engine.counters.count(.outcomesUnknown)
         operation.complete(.failure(error))
     }
 }

@@ -186,7 +186,7 @@ final class NodeLink: ConnectionDelegate, @unchecked Sendable {
             if error.code == .clockDrift || error.code == .tooOld { isClockRight = false }
         } else if !isClockRight {
             isClockRight = true
-            engine.counters.admissions.count()
+            engine.counters.count(.admissions)
         }
     }
 
@@ -266,7 +266,7 @@ final class NodeLink: ConnectionDelegate, @unchecked Sendable {
 
     private func drifted(_ connection: Connection, _ aheadMs: UInt64) {
         guard connection.isOpen else { return }
-        engine.counters.clockDrifts.count()
+        engine.counters.count(.clockDrifts)
         connection.close(
             .local(
                 "the clock of '\(name)' is \(aheadMs) ms ahead of this host's, at most \(engine.configuration.clockDriftMaxMs) ms "

@@ -60,7 +60,7 @@ final class RouterEngine: @unchecked Sendable {
 
     /// Takes an operation.
     func submit(_ operation: Operation) {
-        counters.operations.count()
+        counters.count(.operations)
         if inbox.add(operation) { eventLoop.execute { self.drain() } }
     }
 
@@ -104,7 +104,7 @@ final class RouterEngine: @unchecked Sendable {
         links = []
         open = OpenLinks()
         for operation in requests where operation.isOnce && !operation.isDone {
-            counters.outcomesUnknown.count()
+            counters.count(.outcomesUnknown)
             operation.complete(.failure(.outcomeUnknown("the client was closed before a node answered")))
         }
         for operation in requests + unsent { operation.complete(.failure(.closed)) }
@@ -172,7 +172,7 @@ final class RouterEngine: @unchecked Sendable {
         if let refusal = operation.refusal(on: link, stamped: time) { return fail(operation, refusal) }
         guard operation.largeBytes == 0 || link.takesLargeWrite else { return hold(operation, for: link, now) }
         guard let id = link.requests.insert(operation) else {
-            counters.overloaded.count()
+            counters.count(.overloaded)
             return fail(
                 operation,
                 .overloaded("\(link.requests.count) requests are in flight to '\(link.name)', the most there may be"))
@@ -196,7 +196,7 @@ final class RouterEngine: @unchecked Sendable {
         let refusal = ClientError.overloaded(
             "the write was not sent, because earlier large writes wait for '\(link.name)'")
         guard waiting.count < ClientLimits.waitingMax else {
-            counters.overloaded.count()
+            counters.count(.overloaded)
             return fail(operation, refusal)
         }
         link.hasHeldWrites = true
@@ -227,7 +227,7 @@ final class RouterEngine: @unchecked Sendable {
                 .failure(operation.lastError ?? .unreachable("node \(id) is not connected: \(report)")))
         }
         guard waiting.count < ClientLimits.waitingMax else {
-            counters.overloaded.count()
+            counters.count(.overloaded)
             return fail(
                 operation, .overloaded("\(waiting.count) operations wait for a node to become reachable: \(report)"))
         }
@@ -269,12 +269,12 @@ final class RouterEngine: @unchecked Sendable {
             }
             return
         }
-        guard let operation = link.requests.remove(frame.header.requestID) else { return counters.lateAnswers.count() }
+        guard let operation = link.requests.remove(frame.header.requestID) else { return counters.count(.lateAnswers) }
         operation.inFlight -= 1
-        guard !operation.isDone else { return counters.lateAnswers.count() }
+        guard !operation.isDone else { return counters.count(.lateAnswers) }
         if case .error(let error) = frame.message { return refused(operation, error, by: link) }
         if let target = operation.forwardedTo {
-            counters.forwarded.count()
+            counters.count(.forwarded)
             links.first { $0.address == target.address }?.reportForwarding(to: target.name)
         }
         let leadMs = clock.leadMs
@@ -291,9 +291,9 @@ final class RouterEngine: @unchecked Sendable {
         if error.code == .staleEpoch || error.code == .notPrimary { refresher.refresh(from: link.nodeID) }
         if error.code == .draining { leave(link) }
         link.recordRefusal(error.code, of: operation)
-        if error.code == .clockDrift || error.code == .tooOld { counters.clockDrifts.count() }
+        if error.code == .clockDrift || error.code == .tooOld { counters.count(.clockDrifts) }
         let refusal = Refusal(error, of: operation.safety, from: link.name)
-        if case .outcomeUnknown = refusal.error { counters.outcomesUnknown.count() }
+        if case .outcomeUnknown = refusal.error { counters.count(.outcomesUnknown) }
         if case .final(let error) = refusal { return operation.complete(.failure(error)) }
         operation.lastError = refusal.error
         if let target = operation.forwardedTo {
@@ -310,7 +310,7 @@ final class RouterEngine: @unchecked Sendable {
     /// Another node, unless one is still being waited for.
     private func again(_ operation: Operation) {
         guard operation.inFlight == 0 else { return }
-        counters.retries.count()
+        counters.count(.retries)
         dispatch(operation, .now())
         armSweep()
     }
@@ -399,7 +399,7 @@ final class RouterEngine: @unchecked Sendable {
         }
         for operation in takeWaiting() where !operation.isDone {
             if now >= operation.deadline {
-                counters.timeouts.count()
+                counters.count(.timeouts)
                 operation.complete(.failure(operation.lastError ?? .unreachable(report)))
             } else if now >= operation.retryAt {
                 dispatch(operation, now)
@@ -423,7 +423,7 @@ final class RouterEngine: @unchecked Sendable {
             let detail = link.silenceReport
             for operation in link.requests.all where !operation.isDone && operation.search == nil {
                 if operation.isRepeatedByCaller {
-                    counters.silences.count()
+                    counters.count(.silences)
                     operation.complete(.failure(operation.isOnce ? .outcomeUnknown(detail) : .unreachable(detail)))
                 } else if operation.isOnce {
                     LostWriteSearch.begin(forUnanswered: operation, .outcomeUnknown(detail), self)
@@ -436,11 +436,11 @@ final class RouterEngine: @unchecked Sendable {
     private func end(_ operation: Operation, at link: NodeLink) {
         operation.inFlight -= 1
         guard !operation.isDone else { return }
-        counters.timeouts.count()
+        counters.count(.timeouts)
         link.isSilent = true
         let detail = "'\(link.name)' at \(link.address) has not answered in time"
         if operation.isOnce {
-            counters.outcomesUnknown.count()
+            counters.count(.outcomesUnknown)
             operation.complete(.failure(.outcomeUnknown(detail)))
         } else {
             operation.complete(.failure(operation.lastError ?? .unreachable(detail)))
@@ -450,14 +450,14 @@ final class RouterEngine: @unchecked Sendable {
     /// A node has not answered a read for long: it is avoided, and another one is asked too.
     private func askAnother(_ operation: Operation, than link: NodeLink, _ now: NIODeadline) {
         guard !operation.isDone else { return }
-        counters.silences.count()
+        counters.count(.silences)
         link.isSilent = true
         operation.attemptDeadline = .distantFuture
         if case .primary = operation.route {
             let detail = "'\(link.name)' at \(link.address) has not answered for \(operation.attemptMs) ms"
             return operation.complete(.failure(.unreachable(detail)))
         }
-        counters.retries.count()
+        counters.count(.retries)
         dispatch(operation, now)
     }
 
@@ -476,7 +476,7 @@ final class RouterEngine: @unchecked Sendable {
     /// A link's connection opened.
     func opened(_ link: NodeLink) {
         guard lifecycle == .running, let connection = link.connection else { return link.stop() }
-        counters.connects.count()
+        counters.count(.connects)
         seedCheck.record(connection.peerClusterID, at: link.address, nowMs: SystemClock.monotonicMs)
         if seedCheck.verdict == .passed { use(link) } else { checkSeeds() }
         wake()

@@ -90,7 +90,7 @@ final class Fetcher: Sendable {
                     request(id, wait), to: .primary(primary), safety: .repeatable, timeoutMs: answerMs,
                     waitMs: UInt64(wait))
                 guard isCurrent(answer, of: id) else {
-                    engine.counters.staleFetches.count()
+                    engine.counters.count(.staleFetches)
                     throw .refused(
                         .notPrimary, "the primary of partition \(partition) of topic '\(topic)' was replaced")
                 }
@@ -162,7 +162,7 @@ final class Fetcher: Sendable {
             }
             next = batch.endOffset
         }
-        engine.counters.recordsFetched.count(UInt64(records.count))
+        engine.counters.count(.recordsFetched, UInt64(records.count))
         return FetchedRecords(
             records: records, nextOffset: next, highWatermark: answer.highWatermark, firstOffset: answer.firstOffset)
     }

@@ -54,7 +54,7 @@ struct PartitionSource: Sendable {
     }
 
     private func report(_ loss: RetentionLoss) {
-        router.engine.counters.recordsLost.count(loss.records)
+        router.engine.counters.count(.recordsLost, loss.records)
         logger.warning("\(loss); reading continues after them")
         onLoss(loss)
     }

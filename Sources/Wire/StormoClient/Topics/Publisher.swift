@@ -148,7 +148,7 @@ final class Publisher: Sendable {
             return true
         }
         guard !hasRoom else { return }
-        engine.counters.overloaded.count()
+        engine.counters.count(.overloaded)
         throw .overloaded("\(ClientLimits.publishBytesMax) bytes of records wait to be published already")
     }
 
@@ -250,7 +250,7 @@ final class Publisher: Sendable {
             let now = NIODeadline.now()
             let late = groups.filter { $0.call.deadline <= now }
             if !late.isEmpty {
-                engine.counters.timeouts.count(UInt64(late.count))
+                engine.counters.count(.timeouts, UInt64(late.count))
                 finish(
                     late, partition,
                     .failure(.overloaded("the records waited too long to be sent to partition \(partition.index)")))
@@ -264,8 +264,8 @@ final class Publisher: Sendable {
                 let base = try await Tracing.with(context) { () async throws(ClientError) in
                     try await send(inTime, topic, partition, first)
                 }
-                engine.counters.batches.count()
-                engine.counters.recordsPublished.count(UInt64(inTime.reduce(0) { $0 + $1.records.count }))
+                engine.counters.count(.batches)
+                engine.counters.count(.recordsPublished, UInt64(inTime.reduce(0) { $0 + $1.records.count }))
                 finish(inTime, partition, .success(base))
             } catch {
                 finish(inTime, partition, .failure(error))
@@ -476,7 +476,7 @@ final class Publisher: Sendable {
                 switch error {
                 case .outcomeUnknown:
                     doubt = error
-                    engine.counters.publishRetries.count()
+                    engine.counters.count(.publishRetries)
                 case .overloaded, .noQuorum: break
                 default: guard error.asksForPrimary else { throw doubt ?? error }
                 }

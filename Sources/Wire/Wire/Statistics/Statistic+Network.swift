@@ -10,6 +10,8 @@ extension Statistic {
     package static let handshakesDisplaced = Statistic(
         "handshakes_displaced_total", "Of these, those that made room for others.")
     package static let peersConnected = Statistic("peers_connected", "Nodes that this one can send to.")
+    package static let membersAlive = Statistic(
+        "members_alive", "Living members: nodes, gateways and agents that gossip.")
     package static let wireBytesIn = Statistic("wire_bytes_in_total", "Bytes received.")
     package static let wireBytesOut = Statistic("wire_bytes_out_total", "Bytes sent.")
     package static let wireFramesIn = Statistic("wire_frames_in_total", "Frames received.")
@@ -17,6 +19,6 @@ extension Statistic {
 
     static let ofNetwork = [
         connectionsIn, connectionsMax, connectionsAccepted, connectionsRefused, handshakesFailed, handshakesDisplaced,
-        peersConnected, wireBytesIn, wireBytesOut, wireFramesIn, wireFramesOut,
+        peersConnected, membersAlive, wireBytesIn, wireBytesOut, wireFramesIn, wireFramesOut,
     ]
 }

@@ -7,6 +7,8 @@ extension Statistic {
     package static let slowRequests = Statistic(
         "slow_requests_total", "Requests that took longer than node.slow-request.")
     package static let spansRecorded = Statistic("spans_recorded_total", "Recorded parts of traces.")
+    package static let clientTracesSkipped = Statistic(
+        "client_traces_skipped_total", "Operations whose trace was not recorded, as there were too many.")
 
     static let ofRequests = [requestDurationUs, tracesSkipped, slowRequests, spansRecorded]
 }

@@ -1,7 +1,6 @@
 extension Statistic {
     package static let dataDirectoryLost = Statistic(
         "data_directory_lost", "1 while the data directory that the node has open is deleted, moved or replaced.")
-    package static let storeErrors = Statistic("store_errors_total", "Reads of the node's own data that failed.")
     package static let storageLoads = Statistic(
         "storage_loads_total", "Groups of reads that missed memory and went to the reader threads.")
     package static let storageLoadUs = Statistic(
@@ -101,7 +100,7 @@ extension Statistic {
         "storage_ranges_repaired_total", "Ranges of keys that were rewritten because a run was damaged.")
 
     static let ofStorage = [
-        dataDirectoryLost, storeErrors, storageLoads, storageLoadUs, storageBlockingReads, storageKeys, storageKeyBytes,
+        dataDirectoryLost, storageLoads, storageLoadUs, storageBlockingReads, storageKeys, storageKeyBytes,
         storageCacheItems, storageCacheBytes, storageCacheHits, storageCacheMisses, storageCacheEvictions,
         storageKeyFilterBytes, storageJournalBytes, storageJournalRecords, storageJournalSyncs, storageJournalSyncUs,
         storageJournalSyncUsMax, storageJournalFailures, storageJournalSegmentWaits, storageBacklogBytes,

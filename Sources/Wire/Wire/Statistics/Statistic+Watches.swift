@@ -3,7 +3,6 @@ extension Statistic {
     package static let watches = Statistic("watches", "Key prefixes that the node watches for clients.")
     package static let watchSubscriptions = Statistic(
         "watch_subscriptions", "Key prefixes of which the node reports changes to others.")
-    package static let watchEvents = Statistic("watch_events_total", "Changes of keys reported to clients.")
 
     /// A gauge, so that `status` can tell a present shortage from a past one.
     package static let watchesFull = Statistic(
@@ -12,5 +11,5 @@ extension Statistic {
     package static let watchExpiryLag = Statistic(
         "watch_expiry_lag_ms", "Age of the oldest expiry that a watch may not have reported yet.")
 
-    static let ofWatches = [memoryWatchesBytes, watches, watchSubscriptions, watchEvents, watchesFull, watchExpiryLag]
+    static let ofWatches = [memoryWatchesBytes, watches, watchSubscriptions, watchesFull, watchExpiryLag]
 }

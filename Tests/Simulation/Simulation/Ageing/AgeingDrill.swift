@@ -65,7 +65,7 @@ struct AgeingDrill {
         for node in others { cluster.crash(node, keeping: .max) }
         for node in 0..<3 { cluster.restart(node) }
         guard cluster.run(forMs: 20_000, until: { isJoined(absent) }) else { return "a replica does not catch up" }
-        return cluster.nodes[absent]?.counters.partitions.logTruncations == 0 ? nil : "a replica cuts committed records"
+        return cluster.nodes[absent]?.counters[.logTruncations] == 0 ? nil : "a replica cuts committed records"
     }
 
     /// A listing has exactly the live keys, with or without a silent member.

@@ -86,8 +86,8 @@ final class MembershipNetwork {
         sum.suspicions = ended.suspicions
         sum.refutations = ended.refutations
         for place in places {
-            sum.suspicions += place.swim.statistics.suspicions
-            sum.refutations += place.swim.statistics.refutations
+            sum.suspicions += place.swim.statistics[.suspicions]
+            sum.refutations += place.swim.statistics[.refutations]
         }
         return sum
     }
@@ -110,8 +110,8 @@ final class MembershipNetwork {
     /// Starts a stopped member again.
     func restart(_ index: Int) {
         let statistics = places[index].swim.statistics
-        ended.suspicions += statistics.suspicions
-        ended.refutations += statistics.refutations
+        ended.suspicions += statistics[.suspicions]
+        ended.refutations += statistics[.refutations]
         let starts = places[index].starts + 1
         places[index] = Place(swim: swim(index, starts: starts), starts: starts)
         watched = nil
@@ -183,9 +183,9 @@ final class MembershipNetwork {
 
     private func give(_ input: Swim.Input, to index: Int) {
         guard places[index].isUp else { return }
-        let deaths = places[index].swim.statistics.deaths
+        let deaths = places[index].swim.statistics[.deaths]
         let outputs = places[index].swim.handle(input, nowMs: nowMs)
-        let hasDeclared = places[index].swim.statistics.deaths > deaths
+        let hasDeclared = places[index].swim.statistics[.deaths] > deaths
         for output in outputs {
             switch output {
             case .send(let address, let bytes): send(bytes, from: index, to: address)

@@ -10,9 +10,7 @@ struct TransactionDrill {
         case sickPartitions, deferredBatches, lateDeferrals, replacedPrimaries, twoFullDisks, cancellations,
             outcomeBudgets
         case lostReleases, interruptedStreaks
-        case unequalDisks, equalDisks, movedPromises, olderOwners
-        case absentReplicas, oldPromises, frozenPublishers, latePublishes
-        case evictedProducers, deadKeys, minorityDeletions, leftovers, gaps
+        case frozenPublishers, latePublishes
     }
 
     let kind: Kind
@@ -52,19 +50,8 @@ struct TransactionDrill {
         case .outcomeBudgets: exhaustOutcomeBudget()
         case .lostReleases: loseCarriedRelease()
         case .interruptedStreaks: interruptStreak()
-        case .unequalDisks: publishBesideSlowerDisk()
-        case .equalDisks: slowAllDisks()
-        case .movedPromises: moveUnstoredPromise()
-        case .olderOwners: addOlderOwner()
-        case .absentReplicas: deleteTopicWithoutReplica()
-        case .oldPromises: collectStoredPromise()
         case .frozenPublishers: publishAfterTrim(isFrozen: true)
         case .latePublishes: publishAfterTrim(isFrozen: false)
-        case .evictedProducers: AgeingDrill(seed: seed, limits: shortLimits).evictProducers()
-        case .deadKeys: AgeingDrill(seed: seed, limits: shortLimits).listAmongDeadKeys()
-        case .minorityDeletions: AgeingDrill(seed: seed, limits: shortLimits).listDeletionOfMinority()
-        case .gaps: AgeingDrill(seed: seed, limits: shortLimits).returnWithinGap()
-        case .leftovers: LeftoverDrill(seed: seed, limits: shortLimits).run()
         }
     }
 
@@ -76,7 +63,7 @@ struct TransactionDrill {
                 return "a transaction failed"
             }
         }
-        let isAborted = scene.cluster.nodes.contains { $0?.counters.transactions.aborted != 0 }
+        let isAborted = scene.cluster.nodes.contains { $0?.counters[.transactionsAborted] != 0 }
         return isAborted ? "a deadlock lasted until an attempt was overdue" : nil
     }
 
@@ -101,12 +88,7 @@ struct TransactionDrill {
         return scene.ask(.transact(scene.increment(keys, publishing: true)), at: node)?.transacted?.isPending == true
     }
 
-    var shortLimits: CoreLimits {
-        var limits = CoreLimits()
-        (limits.operationTimeoutMs, limits.operationAgeMaxMs, limits.clockDriftMaxMs) = (400, 400, 20)
-        (limits.virtualNodes, limits.repair.hintRetryPauseMs, limits.coordinator.roundTimeoutMs) = (2, 100, 50)
-        return limits
-    }
+    var shortLimits: CoreLimits { ClusterDrill.shortLimits }
 
     private func holdBeyondGrace() -> String? {
         var limits = shortLimits
@@ -135,49 +117,6 @@ struct TransactionDrill {
         for replica in replicas { scene.cluster.announce(replica, .alive, to: outsider) }
         scene.cluster.run(forMs: 1_500)
         return scene.number(of: keys[0]) == 1 ? nil : "an earlier write has replaced a committed one"
-    }
-
-    /// No page of the copy lists an absent key, and on every other seed its replicas also crash after their promise.
-    private func moveUnstoredPromise() -> String? {
-        var limits = CoreLimits()
-        limits.virtualNodes = 2
-        let scene = TransactionCluster.current(nodes: 4, seed: seed, limits: limits)
-        _ = scene.ask(.readRequest(ReadRequest(key: keys[0], consistency: .serial)))
-        let promised = scene.cluster.virtualNodes[0].promise(for: keys[0])
-        for node in 0..<3 where seed / 50 % 2 == 1 {
-            scene.cluster.crash(node)
-            scene.cluster.restart(node)
-        }
-        scene.cluster.run(forMs: 100)
-        _ = scene.ask(.changeRing(ChangeRing(change: .add("n4"), dryRun: false)))
-        guard scene.cluster.run(forMs: 10_000, until: { scene.cluster.nodes[3]?.ring?.epoch == Epoch(3) }) else {
-            return "the ring's change does not end"
-        }
-        return scene.replicas(of: keys[0]).contains(3) && scene.cluster.stores[3].durablePromise(keys[0]) < promised
-            ? "the new owner of an absent key lacks its promise" : nil
-    }
-
-    /// Only a ring of more than three replicas refuses an older node, and the upgrade ends the refusal.
-    private func addOlderOwner() -> String? {
-        var limits = CoreLimits()
-        limits.virtualNodes = 2
-        limits.replicationFactor = seed / 50 % 2 == 0 ? 5 : 3
-        let scene = TransactionCluster(nodes: 6, members: 5, seed: seed, limits: limits)
-        scene.cluster.features = .known
-        _ = scene.ask(.readRequest(ReadRequest(key: keys[0], consistency: .serial)))
-        let coordinator = scene.replicas(of: keys[0])[0]
-        func add(_ features: ProtocolFeatures) -> Bool {
-            for node in 0..<5 { scene.cluster.input(node, .peerFeatures(5.nodeID, features)) }
-            let change = ChangeRing(change: .add("n6"), dryRun: false)
-            return scene.ask(.changeRing(change), at: coordinator)?.type == .ringPlan
-        }
-        let isAdded = add(ProtocolFeatures.known.subtracting(.sixthRelease))
-        guard isAdded == (limits.replicationFactor == 3) else {
-            return "\(limits.replicationFactor) replicas \(isAdded ? "accept" : "refuse") an older node"
-        }
-        guard isAdded || add(.known) else { return "an upgraded node is refused" }
-        let hasEnded = scene.cluster.run(forMs: 10_000) { scene.cluster.nodes[5]?.ring?.epoch == Epoch(3) }
-        return hasEnded ? nil : "the ring's change does not end"
     }
 
     private func meetOlderNode() -> String? {

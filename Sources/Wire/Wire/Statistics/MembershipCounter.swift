@@ -1,0 +1,23 @@
+/// The counters of the gossip between members.
+package enum MembershipCounter: String, CounterName {
+    case probes = "membership_probes_total: Probes of other members."
+    case probesFailed = "membership_probes_failed_total: Probes without an answer."
+    case suspicions = "membership_suspicions_total: Members suspected."
+    case deaths = "membership_deaths_total: Members declared dead."
+    case refutations = "membership_refutations_total: Times that the node had to say that it lives."
+    case flaps = "membership_flaps_total: Members that came back."
+    case sent = "membership_sent_total: Gossip messages sent."
+    case received = "membership_received_total: Gossip messages received."
+    case decodeErrors = "membership_decode_errors_total: Gossip messages that could not be read."
+    case sendersRefused = "membership_senders_refused_total: Gossip messages of senders that are not who they say."
+    case membersRefused = "membership_members_refused_total: News of members that cannot be."
+    case goneDropped = "membership_gone_dropped_total: Members that had left and were dropped for others."
+    case forgotten = "membership_forgotten_total: Members forgotten by an operator's request."
+    case forgetsRefused = "membership_forgets_refused_total: Requests to forget a member that were refused."
+    case forgottenDropped = "membership_forgotten_dropped_total: Requests to forget a member that were too old."
+    case relaysRefused = "membership_relays_refused_total: Probes for others refused since there were too many."
+    case probesRefused = "membership_probes_refused_total: Probes given up since there were too many."
+    case seedsRefused = "membership_seeds_refused_total: Seeds that could not be asked since there were too many."
+    case conflicts = "membership_conflicts_total: Members with the id or name of another one."
+    case pauses = "membership_pauses_total: Times that the node itself was held up and distrusted its probes."
+}
