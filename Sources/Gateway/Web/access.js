@@ -13,28 +13,53 @@ const listed = { users: [], tokens: [] };
 let edited = null;
 
 const time = (title, member, absent) => ({ title, show: (item) => item[member] ? timeElement(item[member]) : absent });
-const rights = ({ role, grants }) => grants?.length > 0 ? grants.map((grant) => el("code", { class: "grant" }, grant)) : chip("info", grants ? "no grants" : role);
-const common = [{ title: "Name", kind: "text", show: ({ name }) => el("strong", {}, name) }, { title: "Rights", kind: "text", show: rights }];
+const rights = ({ role, grants }) =>
+    grants?.length > 0 ? grants.map((grant) => el("code", { class: "grant" }, grant)) : chip("info", grants ? "no grants" : role);
+const common = [{ title: "Name", kind: "text", show: ({ name }) => el("strong", {}, name) }, {
+    title: "Rights",
+    kind: "text",
+    show: rights,
+}];
 const controls = (...labels) => ({
-    title: "", kind: "controls",
-    show: ({ name }) => el("span", { class: "buttons" }, ...labels.map((label) => el(
-        "button", { type: "button", "aria-label": `${label} ${name}`, data: { action: label, name } }, label))),
+    title: "",
+    kind: "controls",
+    show: ({ name }) =>
+        el(
+            "span",
+            { class: "buttons" },
+            ...labels.map((label) =>
+                el(
+                    "button",
+                    { type: "button", "aria-label": `${label} ${name}`, data: { action: label, name } },
+                    label,
+                )
+            ),
+        ),
 });
 const expiry = ({ expires }) => !expires ? "never" : parseTime(expires) <= serverNow() ? chip("bad", "expired") : timeElement(expires);
 
 const tables = {
-    users: new PagedTable(byId("users"), [...common, time("Password set", "password_since"), controls("Edit", "Remove")], "There are no users."),
+    users: new PagedTable(
+        byId("users"),
+        [...common, time("Password set", "password_since"), controls("Edit", "Remove")],
+        "There are no users.",
+    ),
     tokens: new PagedTable(byId("tokens"), [
-        ...common, time("Last used", "last_used", "not recorded"), { title: "Expires", show: expiry }, controls("Edit", "Rotate", "Revoke"),
+        ...common,
+        time("Last used", "last_used", "not recorded"),
+        { title: "Expires", show: expiry },
+        controls("Edit", "Rotate", "Revoke"),
     ], "There are no tokens."),
 };
 
 async function load() {
     const isAllowed = requireGrant(isAdministrator(), "Only an administrator can see users and tokens.");
-    await Promise.all(Object.entries(tables).map(async ([list, table]) => {
-        listed[list] = isAllowed ? (await get(`/${list}`)).items : null;
-        table.show(listed[list]);
-    }));
+    await Promise.all(
+        Object.entries(tables).map(async ([list, table]) => {
+            listed[list] = isAllowed ? (await get(`/${list}`)).items : null;
+            table.show(listed[list]);
+        }),
+    );
 }
 
 function showGrantsField() {
@@ -68,7 +93,9 @@ function save({ list, account }, name, body) {
     const headers = account ? { "If-Match": `"${account.version}"` } : { "If-None-Match": "*" };
     return call("PUT", `/${list}/${segment(name)}`, { body, headers }).catch((problem) => {
         if (problem.status !== 412) throw problem;
-        throw new Error(account ? `${name} has changed meanwhile, so nothing was saved. Cancel, and edit it again.` : `${name} exists already.`);
+        throw new Error(
+            account ? `${name} has changed meanwhile, so nothing was saved. Cancel, and edit it again.` : `${name} exists already.`,
+        );
     });
 }
 
@@ -81,7 +108,8 @@ onSubmit(form, async ({ name, role, grants, password, days }) => {
     const lines = grants.value.split("\n").map((line) => account?.grants?.includes(line) ? line : line.trim()).filter(Boolean);
     const response = await save(edited, name.value, {
         ...keepsRights ? {} : isLimited ? { grants: lines } : { role: role.value },
-        password: password.value || undefined, lifetime_sec: days.value * 86_400 || undefined,
+        password: password.value || undefined,
+        lifetime_sec: days.value * 86_400 || undefined,
     });
     form.closest("dialog").close();
     form.reset();

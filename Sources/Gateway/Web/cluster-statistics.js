@@ -44,13 +44,6 @@ export function work(statistics) {
     return found;
 }
 
-/** Reads that the cache answered, of all that asked it, in percent; null before the first. */
-export function hitRate(statistics) {
-    const hits = statistics.storage_cache_hits_total ?? 0;
-    const all = hits + (statistics.storage_cache_misses_total ?? 0);
-    return all > 0 ? (100 * hits) / all : null;
-}
-
 /** What a change of the ring does, in words. */
 export function change(transition) {
     const names = (layout) => layout?.nodes ?? [];

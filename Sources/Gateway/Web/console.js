@@ -81,17 +81,28 @@ export function unlessMissing(request) {
 /** Asks before something that cannot be undone. Cancel has the focus. */
 export function confirmed(question, verb) {
     const dialog = el(
-        "dialog", { id: "confirmation", "aria-labelledby": "question" },
-        el("form", { method: "dialog" },
+        "dialog",
+        { id: "confirmation", "aria-labelledby": "question" },
+        el(
+            "form",
+            { method: "dialog" },
             el("p", { id: "question" }, question),
-            el("div", { class: "actions" },
-                el("button", { value: "" }, "Cancel"), el("button", { id: "confirm", class: "primary", value: "yes" }, verb))));
+            el(
+                "div",
+                { class: "actions" },
+                el("button", { value: "" }, "Cancel"),
+                el("button", { id: "confirm", class: "primary", value: "yes" }, verb),
+            ),
+        ),
+    );
     document.body.append(dialog);
     dialog.showModal();
-    return new Promise((resolve) => dialog.addEventListener("close", () => {
-        dialog.remove();
-        resolve(dialog.returnValue === "yes");
-    }));
+    return new Promise((resolve) =>
+        dialog.addEventListener("close", () => {
+            dialog.remove();
+            resolve(dialog.returnValue === "yes");
+        })
+    );
 }
 
 /** Runs a button's request. A failure stays in the banner until the next action. */

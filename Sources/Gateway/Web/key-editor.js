@@ -57,9 +57,14 @@ export async function loadKey(key) {
 async function write(method, key, text, nextKey) {
     const address = location.search;
     try {
-        await call(method, pathOf(key), { text, headers: opened.version ? { "If-Match": `"${opened.version}"` } : { "If-None-Match": "*" } });
+        await call(method, pathOf(key), {
+            text,
+            headers: opened.version ? { "If-Match": `"${opened.version}"` } : { "If-None-Match": "*" },
+        });
     } catch (problem) {
-        if (problem.status === 412) problem.message = problem.detail = "Another client has written this key meanwhile, so nothing was changed.";
+        if (problem.status === 412) {
+            problem.message = problem.detail = "Another client has written this key meanwhile, so nothing was changed.";
+        }
         throw problem;
     }
     if (address !== location.search) return;
@@ -88,9 +93,10 @@ byId("indent").addEventListener("click", () => {
     }
 });
 byId("reload").addEventListener("click", ({ target }) => act(target, () => opened = null));
-byId("delete").addEventListener("click", ({ target }) => opened && act(target, async () => {
-    const { key, version } = opened;
-    // The question is about this version, so the editor must not follow the key meanwhile.
-    form.dataset.edited = "yes";
-    if (await confirmed(`Delete version ${version} of the key ${key}? This cannot be undone.`, "Delete")) await write("DELETE", key);
-}));
+byId("delete").addEventListener("click", ({ target }) =>
+    opened && act(target, async () => {
+        const { key, version } = opened;
+        // The question is about this version, so the editor must not follow the key meanwhile.
+        form.dataset.edited = "yes";
+        if (await confirmed(`Delete version ${version} of the key ${key}? This cannot be undone.`, "Delete")) await write("DELETE", key);
+    }));

@@ -34,15 +34,25 @@ const keys = new KeyTable(byId("keys"), [
 ], "No key begins with this prefix.");
 
 const locks = new PagedTable(byId("locks"), [
-    { title: "Lock", kind: "text", show: ({ name }) => name }, { title: "Holder", kind: "text", show: ({ owner }) => owner },
+    { title: "Lock", kind: "text", show: ({ name }) => name },
+    { title: "Holder", kind: "text", show: ({ owner }) => owner },
     { title: "Expires", show: expiry },
-    { title: "Waiters", kind: "text", show: ({ waiters }) => waiters.map(({ name, address }) => `${name} at ${address}`).join(", ") || nothing },
+    {
+        title: "Waiters",
+        kind: "text",
+        show: ({ waiters }) => waiters.map(({ name, address }) => `${name} at ${address}`).join(", ") || nothing,
+    },
 ], "No lock with this prefix is held.");
 
 /** Links to each folder that contains `key`. */
 function showPath(key) {
-    const links = ["", ...foldersOf(key)].map((name, index, names) => el(
-        "a", { href: query({ prefix: names.slice(0, index + 1).join("") }) }, name || "All keys"));
+    const links = ["", ...foldersOf(key)].map((name, index, names) =>
+        el(
+            "a",
+            { href: query({ prefix: names.slice(0, index + 1).join("") }) },
+            name || "All keys",
+        )
+    );
     if (byId("path").textContent !== links.map((link) => link.textContent).join("")) byId("path").replaceChildren(...links);
 }
 
@@ -53,7 +63,8 @@ async function load() {
     const view = chooseTab(key === null ? { keys: may("read", "key"), locks: may("read", "lock") } : {}, { prefix: prefix() });
     const isGranted = requireGrant(
         may("read", view === "locks" ? "lock" : "key", key || prefix(), { isPrefix: !key }),
-        `Your account has no grant for ${key ? "this key" : `these ${view ?? "keys"}`}.`);
+        `Your account has no grant for ${key ? "this key" : `these ${view ?? "keys"}`}.`,
+    );
     followPrefix();
     showPath(key || prefix());
     byId("path").hidden = view === "locks";

@@ -1,6 +1,6 @@
 // The columns of the tables on the queues page. Links and buttons only carry data; the page listens for their clicks.
 
-import { SUMMARY_CHARACTERS_MAX, content, cut, expandable } from "./values.js";
+import { content, cut, expandable, SUMMARY_CHARACTERS_MAX } from "./values.js";
 import { chip, query } from "./console.js";
 import { age, nothing, number, parseTime, utcTime } from "./format.js";
 import { el, timeElement } from "./dom.js";
@@ -58,7 +58,9 @@ export function queueColumns() {
 }
 
 /** The signs of trouble, the gravest first. */
-const troubles = (queue) => [queue.topic_deleted, queue.ready === null, queue.lost > 0, queue.dead_open > 0, queue.unattended, queue.paused];
+const troubles = (
+    queue,
+) => [queue.topic_deleted, queue.ready === null, queue.lost > 0, queue.dead_open > 0, queue.unattended, queue.paused];
 
 export const queueOrders = {
     trouble: (queue) => troubles(queue).reduce((rank, isPresent) => 2 * rank + (isPresent ? 1 : 0), 0),
@@ -84,16 +86,20 @@ export const workerColumns = (topic) => [
     { title: "Gateway", show: ({ gateway }) => gateway },
     { title: "Last request", show: ({ waiting, seen_at }) => waiting > 0 ? "waiting" : `${age(serverNow() - parseTime(seen_at))} ago` },
     {
-        title: "Holds", kind: "text",
-        show: ({ messages }) => messages.length === 0 ? nothing : [
-            ...messages.slice(0, HELD_IDS_MAX).flatMap((held) => [historyLink(topic(), held), " "]),
-            messages.length > HELD_IDS_MAX ? `and ${number(messages.length - HELD_IDS_MAX)} more` : null,
-        ],
+        title: "Holds",
+        kind: "text",
+        show: ({ messages }) =>
+            messages.length === 0 ? nothing : [
+                ...messages.slice(0, HELD_IDS_MAX).flatMap((held) => [historyLink(topic(), held), " "]),
+                messages.length > HELD_IDS_MAX ? `and ${number(messages.length - HELD_IDS_MAX)} more` : null,
+            ],
     },
 ];
 
 export const inFlightColumns = (topic) => [
-    job, id(topic), count("Attempt", "attempt"),
+    job,
+    id(topic),
+    count("Attempt", "attempt"),
     { title: "Held for", kind: "n", show: (item) => seconds(item.age_sec) },
     { title: "Deadline", show: (item) => timeElement(item.deadline) },
 ];
@@ -105,7 +111,11 @@ export function deadColumns(topic, mayWrite) {
     const button = (label, action, id) => el("button", { type: "button", "aria-label": `${label} ${id}`, data: { action, id } }, label);
     const buttons = ({ id }) => el("span", { class: "buttons" }, button("Retry", "redrive", id), button("Discard", "discard", id));
     return [
-        job, reason, id(topic), count("Attempts", "attempt"), { title: "Died", show: (item) => timeElement(item.dead_at) },
+        job,
+        reason,
+        id(topic),
+        count("Attempts", "attempt"),
+        { title: "Died", show: (item) => timeElement(item.dead_at) },
         { title: "", kind: "controls", show: (item) => mayWrite() ? buttons(item) : null },
     ];
 }

@@ -39,16 +39,26 @@ const messages = {
 const compact = new Intl.NumberFormat(undefined, { notation: "compact", maximumFractionDigits: 1 });
 const amount = (value) => value >= 10_000 ? compact.format(value) : number(value, value < 1 ? 3 : value < 100 ? 1 : 0);
 const charts = [
-    new HourChart(byId("backlog-chart"), [
-        { name: "Ready", color: "var(--accent)", value: ({ queue }) => queue.ready },
-        { name: "In flight", color: "var(--muted)", value: ({ queue }) => queue.in_flight },
-        { name: "Delayed", color: "var(--warn-mark)", value: ({ queue }) => queue.delayed },
-    ], amount, CHART_GAP_MS),
-    new HourChart(byId("rates-chart"), [
-        { name: "Added", color: "var(--accent)", value: ({ rates }) => rates.added },
-        { name: "Settled", color: "var(--muted)", value: ({ rates }) => rates.finished },
-        { name: "Dead", color: "var(--bad)", value: ({ rates }) => rates.dead },
-    ], amount, CHART_GAP_MS),
+    new HourChart(
+        byId("backlog-chart"),
+        [
+            { name: "Ready", color: "var(--accent)", value: ({ queue }) => queue.ready },
+            { name: "In flight", color: "var(--muted)", value: ({ queue }) => queue.in_flight },
+            { name: "Delayed", color: "var(--warn-mark)", value: ({ queue }) => queue.delayed },
+        ],
+        amount,
+        CHART_GAP_MS,
+    ),
+    new HourChart(
+        byId("rates-chart"),
+        [
+            { name: "Added", color: "var(--accent)", value: ({ rates }) => rates.added },
+            { name: "Settled", color: "var(--muted)", value: ({ rates }) => rates.finished },
+            { name: "Dead", color: "var(--bad)", value: ({ rates }) => rates.dead },
+        ],
+        amount,
+        CHART_GAP_MS,
+    ),
 ];
 
 async function load() {
@@ -56,7 +66,11 @@ async function load() {
     const view = chooseTab(parameter("queue") ? {} : views);
     requireGrant(views.queues || views.schedules, "Your account has no grant for a queue.");
     byId("path").hidden = !parameter("queue");
-    await Promise.all([queues.load(view === "queues" ? "/queues" : null), schedules.load(view === "schedules" ? "/schedules" : null), loadChosen()]);
+    await Promise.all([
+        queues.load(view === "queues" ? "/queues" : null),
+        schedules.load(view === "schedules" ? "/schedules" : null),
+        loadChosen(),
+    ]);
 }
 
 async function loadChosen() {
@@ -89,18 +103,24 @@ function show(queue) {
 
 function showSummary(queue) {
     setText(byId("queue-name"), queue.name);
-    setText(byId("queue-settings"), [
-        queue.paused && "paused",
-        queue.topic_deleted && "topic deleted",
-        queue.lost > 0 && `${number(queue.lost)} lost to retention`,
-        `${queue.owns_topic ? "owns topic" : "topic"} ${queue.topic}`,
-        queue.ordered && "ordered by key",
-        queue.max_attempts === 1 ? "1 attempt" : `${queue.max_attempts ? number(queue.max_attempts) : "unlimited"} attempts`,
-        `ack wait ${duration(queue.ack_wait_sec * 1_000)}`,
-        queue.max_run_sec ? `time limit ${duration(queue.max_run_sec * 1_000)}` : "no time limit",
-    ].filter(Boolean).join(" · "));
+    setText(
+        byId("queue-settings"),
+        [
+            queue.paused && "paused",
+            queue.topic_deleted && "topic deleted",
+            queue.lost > 0 && `${number(queue.lost)} lost to retention`,
+            `${queue.owns_topic ? "owns topic" : "topic"} ${queue.topic}`,
+            queue.ordered && "ordered by key",
+            queue.max_attempts === 1 ? "1 attempt" : `${queue.max_attempts ? number(queue.max_attempts) : "unlimited"} attempts`,
+            `ack wait ${duration(queue.ack_wait_sec * 1_000)}`,
+            queue.max_run_sec ? `time limit ${duration(queue.max_run_sec * 1_000)}` : "no time limit",
+        ].filter(Boolean).join(" · "),
+    );
     byId("unattended").hidden = !queue.unattended;
-    setText(byId("unattended"), `No worker is receiving from this queue, and the oldest job has waited for ${duration(queue.oldest_ready_age_sec * 1_000)}.`);
+    setText(
+        byId("unattended"),
+        `No worker is receiving from this queue, and the oldest job has waited for ${duration(queue.oldest_ready_age_sec * 1_000)}.`,
+    );
     setText(byId("pause"), queue.paused ? "Resume" : "Pause");
     byId("pause").hidden = !mayWrite();
     byId("purge").hidden = !mayWrite() || queue.owns_topic && !may("write", "topic", queue.topic);
@@ -113,11 +133,16 @@ function closeLetters(button, action, id) {
     const { name } = shown;
     const [verb, past] = action === "redrive" ? ["Retry", "Retried"] : ["Discard", "Discarded"];
     return act(button, async () => {
-        const [{ until }, { dead_open: open }] = id ? [{}, shown] : await Promise.all([get(`${pathOf(name)}/messages?state=dead&limit=1`), get(pathOf(name))]);
+        const [{ until }, { dead_open: open }] = id
+            ? [{}, shown]
+            : await Promise.all([get(`${pathOf(name)}/messages?state=dead&limit=1`), get(pathOf(name))]);
         const subject = id ? `the dead letter ${id} of ${name}` : `all dead letters of ${name} (${number(open)} now)`;
         if ((!id || action === "discard") && !await confirmed(`${verb} ${subject}? This cannot be undone.`, verb)) return;
         for (let count = 0, hasMore = true; hasMore;) {
-            const { body } = await call("POST", `${pathOf(name)}/${action}`, { body: { ids: id && [id], until }, timeoutMs: ACTION_TIMEOUT_MS });
+            const { body } = await call("POST", `${pathOf(name)}/${action}`, {
+                body: { ids: id && [id], until },
+                timeoutMs: ACTION_TIMEOUT_MS,
+            });
             count += body.count;
             hasMore = body.more;
             setText(byId("outcome"), `${past} ${number(count)} in ${name}${hasMore ? "…" : "."}`);
@@ -134,6 +159,9 @@ async function purge({ name, owns_topic }) {
 byId("dead").addEventListener("click", ({ target }) => target.dataset.id && closeLetters(target, target.dataset.action, target.dataset.id));
 byId("retry-all").addEventListener("click", ({ target }) => closeLetters(target, "redrive"));
 byId("discard-all").addEventListener("click", ({ target }) => closeLetters(target, "discard"));
-byId("pause").addEventListener("click", ({ target }) => act(target, () => call("PATCH", pathOf(shown.name), { body: { paused: !shown.paused } })));
+byId("pause").addEventListener(
+    "click",
+    ({ target }) => act(target, () => call("PATCH", pathOf(shown.name), { body: { paused: !shown.paused } })),
+);
 byId("purge").addEventListener("click", ({ target }) => act(target, () => purge(shown)));
 startPage("queues", EVERY_MS, load, () => [show(null), queues.load(null), schedules.load(null)]);

@@ -38,7 +38,8 @@ function acknowledgement({ dead_letter }) {
     return ["It became a dead letter at ", timeElement(dead_letter.dead_at), ", and was then retried and acknowledged."];
 }
 
-const droppedBy = (cause) => ({ dropped_at }) => [`${cause} dropped it at `, timeElement(dropped_at), ", before a worker had acknowledged it."];
+const droppedBy =
+    (cause) => ({ dropped_at }) => [`${cause} dropped it at `, timeElement(dropped_at), ", before a worker had acknowledged it."];
 
 /** The ends of a settled job, in the form of `STATES`. Only an acknowledgement is green. */
 const OUTCOMES = {
@@ -52,18 +53,31 @@ const OUTCOMES = {
 const STATES = {
     ready: { label: "Ready", level: "info", stop: 0, explain: waitingCause },
     blocked: {
-        label: "Blocked", level: "warn", stop: 0,
+        label: "Blocked",
+        level: "warn",
+        stop: 0,
         explain: ({ topic, waits_for }) => ["It waits for ", historyLink(topic, waits_for), ", an earlier job with the same key."],
     },
     delayed: {
-        label: "Delayed", level: "warn", stop: 0,
+        label: "Delayed",
+        level: "warn",
+        stop: 0,
         explain: ({ deliver_at }) => [`The next attempt is due in ${until(deliver_at)}, at `, timeElement(deliver_at), "."],
     },
     in_flight: { label: "In flight", level: "info", stop: 1, explain: holder },
-    dying: { label: "Dying", level: "bad", stop: 2, explain: () => "It has no attempt left. A worker's next request stores its dead letter." },
+    dying: {
+        label: "Dying",
+        level: "bad",
+        stop: 2,
+        explain: () => "It has no attempt left. A worker's next request stores its dead letter.",
+    },
     dead: {
-        label: "Dead", level: "bad", stop: 2,
-        explain: ({ dead_letter }) => ["It was given up at ", timeElement(dead_letter.dead_at), `. Its dead letter is in ${dead_letter.topic}.`],
+        label: "Dead",
+        level: "bad",
+        stop: 2,
+        explain: (
+            { dead_letter },
+        ) => ["It was given up at ", timeElement(dead_letter.dead_at), `. Its dead letter is in ${dead_letter.topic}.`],
     },
     lost: { label: "Lost", level: "bad", stop: 2, explain: () => "Retention removed the record before a worker acknowledged it." },
     before_start: { label: "Before start", level: "", stop: -1, explain: () => "It was published before the queue's start." },
@@ -72,31 +86,54 @@ const STATES = {
 /** The three stops of a job. The one that it has reached bears the name of its state. */
 function track({ label, stop }, { outcome, attempt, dead_letter }) {
     const isPassed = [true, outcome === "acknowledged" || attempt > 0 || Boolean(dead_letter)];
-    const stops = ["Ready", "In flight", "Settled"].map((name, index) => el(
-        "li", { class: index < stop && isPassed[index] && "passed", "aria-current": index === stop && "step" }, index === stop ? label : name));
+    const stops = ["Ready", "In flight", "Settled"].map((name, index) =>
+        el(
+            "li",
+            { class: index < stop && isPassed[index] && "passed", "aria-current": index === stop && "step" },
+            index === stop ? label : name,
+        )
+    );
     return stop < 0 ? chip("", label) : el("ol", { class: "track" }, ...stops);
 }
 
 function letterButtons({ name }, { id }) {
-    const button = (label, action) => el("button", { type: "button", data: { action }, on: { click: ({ target }) => act(target, async () => {
-        if (action === "discard" && !await confirmed(`Discard the dead letter ${id} of ${name}? This cannot be undone.`, label)) return;
-        await call("POST", `/queues/${segment(name)}/${action}`, { body: { ids: [id] } });
-    }) } }, label);
+    const button = (label, action) =>
+        el("button", {
+            type: "button",
+            data: { action },
+            on: {
+                click: ({ target }) =>
+                    act(target, async () => {
+                        if (
+                            action === "discard" &&
+                            !await confirmed(`Discard the dead letter ${id} of ${name}? This cannot be undone.`, label)
+                        ) return;
+                        await call("POST", `/queues/${segment(name)}/${action}`, { body: { ids: [id] } });
+                    }),
+            },
+        }, label);
     return el("span", { class: "buttons" }, button("Retry", "redrive"), button("Discard", "discard"));
 }
 
 /** The parts of a branch are replaced one by one, so a button keeps its focus while a time next to it changes. */
 function queueBranch({ queue, message, problem }) {
     const name = el("a", { href: `queues${query({ queue: queue.name })}` }, queue.name);
-    if (!message) return { key: queue.name, state: "unknown", parts: [el("h3", {}, name), chip("", "Unknown"), el("p", {}, problem.message)] };
-    const state = message.state === "settled" ? OUTCOMES[message.outcome] ?? OUTCOMES.unknown
+    if (!message) {
+        return { key: queue.name, state: "unknown", parts: [el("h3", {}, name), chip("", "Unknown"), el("p", {}, problem.message)] };
+    }
+    const state = message.state === "settled"
+        ? OUTCOMES[message.outcome] ?? OUTCOMES.unknown
         : STATES[message.state] ?? { label: words(message.state), level: "", stop: -1, explain: () => "" };
     const isStuck = message.state === "ready" && (queue.paused || queue.unattended);
     const attempts = message.attempt > 0 ? `attempt ${message.attempt}${queue.max_attempts ? ` of ${queue.max_attempts}` : ""}` : "";
     return {
-        key: queue.name, state: message.state, level: isStuck ? "warn" : state.level,
+        key: queue.name,
+        state: message.state,
+        level: isStuck ? "warn" : state.level,
         parts: [
-            el("h3", {}, name, el("small", {}, attempts || "queue")), track(state, message), el("p", {}, ...[state.explain(message, queue)].flat()),
+            el("h3", {}, name, el("small", {}, attempts || "queue")),
+            track(state, message),
+            el("p", {}, ...[state.explain(message, queue)].flat()),
             message.reason ? el("blockquote", {}, message.reason) : null,
             message.state === "dead" && may("manage", "queue", queue.name) ? letterButtons(queue, message) : null,
         ].filter(Boolean),
@@ -105,12 +142,21 @@ function queueBranch({ queue, message, problem }) {
 
 function groupBranch({ name, place }, offset) {
     const isRead = place.committed_offset > offset;
-    const ahead = place.committed_offset === null ? "The group has no position in its partition."
+    const ahead = place.committed_offset === null
+        ? "The group has no position in its partition."
         : `The group has ${counted(offset - place.committed_offset, "earlier record")} to read.`;
-    const text = isRead ? "The group's position is past it: a member has read it, or a seek has skipped it." : `${ahead} ${place.member ?? "No member"} reads the partition.`;
+    const text = isRead
+        ? "The group's position is past it: a member has read it, or a seek has skipped it."
+        : `${ahead} ${place.member ?? "No member"} reads the partition.`;
     return {
-        key: `group ${name}`, state: isRead ? "read" : "unread", level: isRead ? "" : "info",
-        parts: [el("h3", {}, name, el("small", {}, "consumer group")), chip(isRead ? "" : "info", isRead ? "Passed" : "Not read yet"), el("p", {}, text)],
+        key: `group ${name}`,
+        state: isRead ? "read" : "unread",
+        level: isRead ? "" : "info",
+        parts: [
+            el("h3", {}, name, el("small", {}, "consumer group")),
+            chip(isRead ? "" : "info", isRead ? "Passed" : "Not read yet"),
+            el("p", {}, text),
+        ],
     };
 }
 
@@ -142,14 +188,24 @@ export async function loadHistory(topic, id) {
         may("view", "queue") ? get(`/queues${query({ topic, limit: BRANCHES_MAX })}`) : { items: [] },
         groupsOf(topic),
     ]);
-    const jobs = await Promise.all(queues.items.filter(({ topic_deleted }) => !topic_deleted).map((queue) => get(`/queues/${segment(queue.name)}/messages/${id}`)
-        .then((message) => ({ queue, message }), (problem) => ({ queue, problem }))));
+    const jobs = await Promise.all(
+        queues.items.filter(({ topic_deleted }) => !topic_deleted).map((queue) =>
+            get(`/queues/${segment(queue.name)}/messages/${id}`)
+                .then((message) => ({ queue, message }), (problem) => ({ queue, problem }))
+        ),
+    );
     const known = jobs.filter(({ problem }) => problem?.status !== 404);
     const messages = known.map(({ message }) => message).filter(Boolean);
     const places = groups.map(({ name, partitions }) => ({ name, place: partitions.find((place) => place.partition === partition) }));
     const record = stored ?? messages.find(hasValue);
     return {
-        topic, id, partition, offset, record, exists: Boolean(stored) || known.length > 0, hasMore: Boolean(queues.next_cursor),
+        topic,
+        id,
+        partition,
+        offset,
+        record,
+        exists: Boolean(stored) || known.length > 0,
+        hasMore: Boolean(queues.next_cursor),
         publishedAt: messages.find((message) => message.published_at)?.published_at ?? record?.timestamp,
         branches: [...known.map(queueBranch), ...places.filter(({ place }) => place).map((group) => groupBranch(group, offset))],
     };
@@ -177,10 +233,14 @@ function update(parent, nodes) {
 
 /** Shows a history in a list element. */
 export function showHistory(list, history) {
-    const last = history.hasMore ? `Only the first ${BRANCHES_MAX} queues are shown.`
-        : history.branches.length === 0 ? "No queue or consumer group that your account may see reads this topic." : null;
+    const last = history.hasMore
+        ? `Only the first ${BRANCHES_MAX} queues are shown.`
+        : history.branches.length === 0
+        ? "No queue or consumer group that your account may see reads this topic."
+        : null;
     const steps = [
-        { key: "", state: "published", level: "info", parts: recordParts(history) }, ...history.branches,
+        { key: "", state: "published", level: "info", parts: recordParts(history) },
+        ...history.branches,
         ...last ? [{ key: "…", state: "none", parts: [el("p", { class: "muted" }, last)] }] : [],
     ];
     steps.forEach(({ key, state, level = "", parts }, index) => {

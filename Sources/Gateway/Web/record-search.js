@@ -13,7 +13,8 @@ const REQUESTS_AT_ONCE = 3;
 const skippedText = (topic, { partition, reason }) => `Skipped partition ${partition} of ${topic}: ${reason}.`;
 
 /** The offsets that a topic of the gateway's list has. */
-export const recordCount = ({ partitions }) => partitions.reduce((sum, { first_offset, next_offset }) => sum + next_offset - first_offset, 0);
+export const recordCount = ({ partitions }) =>
+    partitions.reduce((sum, { first_offset, next_offset }) => sum + next_offset - first_offset, 0);
 
 /** A source that searches a topic. `conditions` are parameters of its route, and `resolve` may replace a match. */
 export function topicSource(topic, conditions, resolve = (match) => match) {
@@ -25,7 +26,9 @@ export function topicSource(topic, conditions, resolve = (match) => match) {
             [cursor, this.remaining] = [page.next_cursor, page.remaining];
             return {
                 matches: await Promise.all(page.items.map((item) => resolve({ topic: topic.name, ...item }))),
-                searched: page.searched, notes: page.skipped.map((skipped) => skippedText(topic.name, skipped)), isDone: !cursor,
+                searched: page.searched,
+                notes: page.skipped.map((skipped) => skippedText(topic.name, skipped)),
+                isDone: !cursor,
             };
         },
     };
@@ -117,7 +120,10 @@ export class RecordSearch {
         const state = open.length === 0 ? "done" : isStopped ? "stopped" : "running";
         const extent = state === "done" ? number(searched) : `${number(searched)} of ${number(total)}`;
         setData(this.#place, "state", state);
-        setText(this.#status, `${number(found)} found${total > 0 ? `, ${extent} records searched` : ""}${state === "stopped" ? ", stopped" : ""}`);
+        setText(
+            this.#status,
+            `${number(found)} found${total > 0 ? `, ${extent} records searched` : ""}${state === "stopped" ? ", stopped" : ""}`,
+        );
         Object.assign(this.#bar, { max: Math.max(1, total), value: searched, hidden: state === "done" });
         setText(this.#button, isStopped ? "Continue" : "Stop");
         this.#button.hidden = state === "done";

@@ -4,7 +4,11 @@ import { session } from "./api.js";
 
 /** The accesses that each verb of a grant permits. `write` also manages a queue. */
 const VERBS = {
-    read: ["view", "read"], write: ["view", "read", "publish", "write"], publish: ["publish"], view: ["view"], manage: ["view", "manage"],
+    read: ["view", "read"],
+    write: ["view", "read", "publish", "write"],
+    publish: ["publish"],
+    view: ["view"],
+    manage: ["view", "manage"],
 };
 
 /**

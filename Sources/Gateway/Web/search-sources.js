@@ -38,7 +38,8 @@ function nameSource(kind, load, text, inside) {
             const more = el("a", { href: `${kind}s${query({ filter: text })}` }, `More ${kind}s have this text in their names.`);
             return {
                 matches: found.slice(0, NAMES_MAX).map(({ name }) => ({ kind, id: name })),
-                notes: found.length > NAMES_MAX ? [more] : [], sources: await inside(items),
+                notes: found.length > NAMES_MAX ? [more] : [],
+                sources: await inside(items),
             };
         },
     };
@@ -50,7 +51,9 @@ function listSource(path, state, text, origin) {
     return {
         async step() {
             const page = await get(path + query({ state, limit: 1_000, cursor }));
-            const items = page.items.filter((item) => [item.id, keyOf(item), item.reason, ...textsOf(item)].some((part) => part?.includes(text)));
+            const items = page.items.filter((item) =>
+                [item.id, keyOf(item), item.reason, ...textsOf(item)].some((part) => part?.includes(text))
+            );
             [cursor, pages] = [page.next_cursor, pages + 1];
             const isCut = Boolean(cursor) && pages === COMPARED_PAGES_MAX;
             const notes = isCut || page.skipped?.length > 0 ? [`Only a part of ${path} was searched.`] : [];
@@ -61,14 +64,18 @@ function listSource(path, state, text, origin) {
 
 /** A dead letter stands for the record that it came from. In a recreated topic, another record may have that id. */
 async function originOf(match) {
-    const [queue, topic, partition, offset] = ["group", "topic", "partition", "offset"].map((name) => match.headers?.[`dead-letter-${name}`]);
+    const [queue, topic, partition, offset] = ["group", "topic", "partition", "offset"].map((name) =>
+        match.headers?.[`dead-letter-${name}`]
+    );
     const id = `${partition}@${offset}`;
     if (!ID.test(id) || typeof topic !== "string" || typeof queue !== "string") return match;
     const message = may("view", "queue", queue) ? await readMessage(queue, id).catch(() => null) : null;
     const origin = { ...match, topic, id, published_at: null };
     if (message?.topic === topic && message.dead_letter?.topic === match.topic && message.dead_letter.id === match.id) return origin;
     const record = mayRead(topic) && await readRecord(topic, id).catch(() => null) || message?.topic === topic && message;
-    return record && ["key", "key_base64", "source", "value_base64", "timestamp"].every((name) => record[name] === match[name]) ? origin : match;
+    return record && ["key", "key_base64", "source", "value_base64", "timestamp"].every((name) => record[name] === match[name])
+        ? origin
+        : match;
 }
 
 /** The largest topics come first, because they most likely have the text. */
@@ -84,8 +91,14 @@ function recordSources(topics, text) {
 function jobSources(queue, topic, text) {
     const unsettled = ["in_flight", "delayed", "ready"].filter((state) => queue[state] !== 0);
     const mayHaveCopies = unsettled.length > 0 && topic?.partitions.some(({ first_offset }) => first_offset !== 0);
-    const states = [...topic ? [] : unsettled, mayHaveCopies && "copied", queue.dead_open > 0 && !mayRead(queue.dead_letter_topic) && "dead"];
-    return states.filter(Boolean).map((state) => listSource(`/queues/${segment(queue.name)}/messages`, state, text, { topic: queue.topic }));
+    const states = [
+        ...topic ? [] : unsettled,
+        mayHaveCopies && "copied",
+        queue.dead_open > 0 && !mayRead(queue.dead_letter_topic) && "dead",
+    ];
+    return states.filter(Boolean).map((state) =>
+        listSource(`/queues/${segment(queue.name)}/messages`, state, text, { topic: queue.topic })
+    );
 }
 
 function idSource(topic, id, read) {
@@ -96,15 +109,18 @@ export function sourcesFor(text) {
     const [partition, offset] = text.split("@").map(Number);
     const logOf = (topic) => topic.partitions[partition] ?? { first_offset: 0, next_offset: 0 };
     let listing = null;
-    const loadTopics = () => listing ??= !may("view", "topic") ? [] : getAll("/topics", LIST_PAGES_MAX).catch((problem) => {
-        listing = null;
-        throw problem;
-    });
+    const loadTopics = () =>
+        listing ??= !may("view", "topic") ? [] : getAll("/topics", LIST_PAGES_MAX).catch((problem) => {
+            listing = null;
+            throw problem;
+        });
 
     function insideTopics(listed) {
         const topics = listed.filter(({ name }) => mayRead(name));
         if (!ID.test(text)) return recordSources(topics, text);
-        return topics.filter((topic) => offset < (logOf(topic).next_offset ?? Infinity)).map(({ name }) => idSource(name, text, () => readRecord(name, text)));
+        return topics.filter((topic) => offset < (logOf(topic).next_offset ?? Infinity)).map(({ name }) =>
+            idSource(name, text, () => readRecord(name, text))
+        );
     }
 
     async function insideQueues(queues) {

@@ -22,10 +22,22 @@ function resultOf(match, text) {
         topic: ["topic", id, `topics${query({ topic: id })}`],
         scheduled: ["scheduled", keyOf(match) ?? id, `topics${query({ topic })}`, match.deliver_at],
     }[kind] ?? [topic, keyOf(match) ?? id, query({ q: text, topic, id }), match.published_at ?? match.timestamp];
-    return el("li", { data: { key: kind ? `${kind} ${topic} ${id ?? match.key}` : `${topic} ${id}` } }, el(
-        "a", { href, data: { reveals: "history-panel" } },
-        el("span", { class: "head" }, el("strong", {}, title.slice(0, 200)), chip(kind ? "" : "info", label), time ? timeElement(time) : null),
-        hasValue(match) ? summary(match, text) : null));
+    return el(
+        "li",
+        { data: { key: kind ? `${kind} ${topic} ${id ?? match.key}` : `${topic} ${id}` } },
+        el(
+            "a",
+            { href, data: { reveals: "history-panel" } },
+            el(
+                "span",
+                { class: "head" },
+                el("strong", {}, title.slice(0, 200)),
+                chip(kind ? "" : "info", label),
+                time ? timeElement(time) : null,
+            ),
+            hasValue(match) ? summary(match, text) : null,
+        ),
+    );
 }
 
 function begin(text) {

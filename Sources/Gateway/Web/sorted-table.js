@@ -26,8 +26,18 @@ export class SortedTable extends PagedTable {
         super(section, columns, emptyText);
         this.#orders = new Map(Object.entries(orders));
         const names = Object.keys(orders);
-        const filter = el("input", { name: "filter", type: "search", maxlength: 255, placeholder: "Filter by name", "aria-label": "Filter by name" });
-        const sort = el("select", { name: "sort", "aria-label": "Order" }, ...names.map((name) => el("option", { value: name }, `Sort by ${name}`)));
+        const filter = el("input", {
+            name: "filter",
+            type: "search",
+            maxlength: 255,
+            placeholder: "Filter by name",
+            "aria-label": "Filter by name",
+        });
+        const sort = el(
+            "select",
+            { name: "sort", "aria-label": "Order" },
+            ...names.map((name) => el("option", { value: name }, `Sort by ${name}`)),
+        );
         const input = () => navigate(query({ filter: filter.value, sort: sort.value !== names[0] && sort.value }), { replace: true });
         section.querySelector("header").append(this.#count, el("div", { class: "bar", on: { input } }, filter, sort));
         this.#followers = [fieldOf(filter, () => parameter("filter") ?? ""), fieldOf(sort, () => this.#order)];

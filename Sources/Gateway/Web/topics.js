@@ -1,7 +1,21 @@
 // The topics page. It shows either the topics, or the records, queues and groups of one topic.
 
-import { RecordSearch, recordCount, topicSource } from "./record-search.js";
-import { act, chip, confirmed, describeChosen, fieldOf, navigate, onSubmit, openForm, parameter, query, requireGrant, segment, startPage } from "./console.js";
+import { recordCount, RecordSearch, topicSource } from "./record-search.js";
+import {
+    act,
+    chip,
+    confirmed,
+    describeChosen,
+    fieldOf,
+    navigate,
+    onSubmit,
+    openForm,
+    parameter,
+    query,
+    requireGrant,
+    segment,
+    startPage,
+} from "./console.js";
 import { may, readsEverything } from "./rights.js";
 import { age, nothing, number } from "./format.js";
 import { bodyWithValue, content, cut, keyOf } from "./values.js";
@@ -20,17 +34,24 @@ let loadedQuery = null;
 const pathOf = (name) => `/topics/${segment(name)}`;
 const unread = (topic) => topic.partitions.filter(({ next_offset }) => next_offset === null).length;
 
-const topics = new SortedTable(byId("topics"), [
-    {
-        title: "Topic", kind: "text name",
-        show: (topic) => [
-            el("a", { href: query({ topic: topic.name }) }, topic.name),
-            " ", unread(topic) > 0 ? chip("warn", `${unread(topic)} unreadable`) : null,
-        ],
-    },
-    { title: "Partitions", kind: "n", show: ({ partitions }) => number(partitions.length) },
-    { title: "Records", kind: "n", show: (topic) => unread(topic) > 0 ? "unknown" : number(recordCount(topic)) },
-], "There are no topics to show.", { trouble: unread, name: () => 0, records: recordCount, partitions: ({ partitions }) => partitions.length });
+const topics = new SortedTable(
+    byId("topics"),
+    [
+        {
+            title: "Topic",
+            kind: "text name",
+            show: (topic) => [
+                el("a", { href: query({ topic: topic.name }) }, topic.name),
+                " ",
+                unread(topic) > 0 ? chip("warn", `${unread(topic)} unreadable`) : null,
+            ],
+        },
+        { title: "Partitions", kind: "n", show: ({ partitions }) => number(partitions.length) },
+        { title: "Records", kind: "n", show: (topic) => unread(topic) > 0 ? "unknown" : number(recordCount(topic)) },
+    ],
+    "There are no topics to show.",
+    { trouble: unread, name: () => 0, records: recordCount, partitions: ({ partitions }) => partitions.length },
+);
 
 const records = new PagedTable(byId("records"), [
     { title: "Value", kind: "text", show: (record) => content(record, parameter("contains")) },
@@ -41,7 +62,8 @@ const records = new PagedTable(byId("records"), [
 
 const cancelButton = ({ id }) => el("button", { type: "button", "aria-label": `Cancel ${id}`, data: { id } }, "Cancel");
 const delayed = new PagedTable(byId("delayed"), [
-    ...scheduledColumns, { title: "", kind: "controls", show: (item) => may("write", "topic", shown.name) ? cancelButton(item) : null },
+    ...scheduledColumns,
+    { title: "", kind: "controls", show: (item) => may("write", "topic", shown.name) ? cancelButton(item) : null },
 ], "No record is scheduled.");
 
 /** A sum is unknown if one of its terms is. */
@@ -56,14 +78,29 @@ const readers = new PagedTable(byId("readers"), [
 async function loadReaders({ name: topic }) {
     const [queues, groups] = await Promise.all([may("view", "queue") ? get(`/queues${query({ topic })}`) : { items: [] }, groupsOf(topic)]);
     if (shown?.name !== topic) return;
-    readers.show(may("view", "queue") || readsEverything() ? [
-        ...queues.items.map(({ name, ready, oldest_ready_age_sec }) => (
-            { id: `queue ${name}`, name, kind: "queue", lag: ready, seconds: oldest_ready_age_sec, href: `queues${query({ queue: name })}` })),
-        ...groups.map(({ name, members, partitions }) => ({
-            id: `group ${name}`, name, kind: `group, members: ${members.length}`, lag: known(partitions.map(({ lag }) => lag), (a, b) => a + b),
-            seconds: known(partitions.map(({ lag_seconds }) => lag_seconds), (a, b) => Math.max(a, b)),
-        })),
-    ] : null);
+    readers.show(
+        may("view", "queue") || readsEverything()
+            ? [
+                ...queues.items.map(({ name, ready, oldest_ready_age_sec }) => (
+                    {
+                        id: `queue ${name}`,
+                        name,
+                        kind: "queue",
+                        lag: ready,
+                        seconds: oldest_ready_age_sec,
+                        href: `queues${query({ queue: name })}`,
+                    }
+                )),
+                ...groups.map(({ name, members, partitions }) => ({
+                    id: `group ${name}`,
+                    name,
+                    kind: `group, members: ${members.length}`,
+                    lag: known(partitions.map(({ lag }) => lag), (a, b) => a + b),
+                    seconds: known(partitions.map(({ lag_seconds }) => lag_seconds), (a, b) => Math.max(a, b)),
+                })),
+            ]
+            : null,
+    );
 }
 
 /** A time of the address as the value of a field, which is in the viewer's zone. */
@@ -119,13 +156,22 @@ function show(topic) {
     if (topic) {
         const { partitions, replication_factor, retention_ms, cleanup } = topic.configuration;
         setText(byId("topic-name"), topic.name);
-        setText(byId("topic-settings"), [
-            `partitions: ${partitions}`, `replicas: ${replication_factor}`, `retention: ${retention_ms ? age(retention_ms) : "no time limit"}`,
-            cleanup === "compact" && "compacted",
-        ].filter(Boolean).join(" · "));
+        setText(
+            byId("topic-settings"),
+            [
+                `partitions: ${partitions}`,
+                `replicas: ${replication_factor}`,
+                `retention: ${retention_ms ? age(retention_ms) : "no time limit"}`,
+                cleanup === "compact" && "compacted",
+            ].filter(Boolean).join(" · "),
+        );
         byId("publish").hidden = !may("publish", "topic", topic.name);
     }
-    return Promise.all([mayRead && loadRecords(topic), delayed.load(mayRead ? `${pathOf(topic.name)}/scheduled` : null), topic && loadReaders(topic)]);
+    return Promise.all([
+        mayRead && loadRecords(topic),
+        delayed.load(mayRead ? `${pathOf(topic.name)}/scheduled` : null),
+        topic && loadReaders(topic),
+    ]);
 }
 
 async function load() {
@@ -140,19 +186,26 @@ byId("filter").addEventListener("submit", (event) => {
     loadedQuery = null;
     navigate(query({ topic: shown.name, [by.value]: text.value, before: new Date(before.value).toJSON() }));
 });
-byId("delayed").addEventListener("click", ({ target }) => target.dataset.id && act(target, async () => {
-    const [{ name }, { id }] = [shown, target.dataset];
-    if (await confirmed(`Cancel the scheduled record ${id}? It will never be published.`, "Cancel the record")) {
-        await call("DELETE", `${pathOf(name)}/scheduled/${segment(id)}`);
-    }
-}));
+byId("delayed").addEventListener("click", ({ target }) =>
+    target.dataset.id && act(target, async () => {
+        const [{ name }, { id }] = [shown, target.dataset];
+        if (await confirmed(`Cancel the scheduled record ${id}? It will never be published.`, "Cancel the record")) {
+            await call("DELETE", `${pathOf(name)}/scheduled/${segment(id)}`);
+        }
+    }));
 byId("publish").addEventListener("click", () => openForm(byId("record")));
 onSubmit(byId("record"), async ({ key, format, value, delay }) => {
     const members = { key: key.value || undefined, delay_sec: Number(delay.value) || undefined };
-    const { body } = await call("POST", `${pathOf(shown.name)}/records`, { text: `{"records":[${bodyWithValue(format.value, value.value, members)}]}` });
+    const { body } = await call("POST", `${pathOf(shown.name)}/records`, {
+        text: `{"records":[${bodyWithValue(format.value, value.value, members)}]}`,
+    });
     const [{ partition, offset, deliver_at }] = body.offsets;
     const id = `${partition}@${offset}`;
-    byId("outcome").replaceChildren(...deliver_at ? ["Scheduled for ", timeElement(deliver_at)] : ["Published as ", el("a", { href: historyAddress(shown.name, id) }, id)]);
+    byId("outcome").replaceChildren(
+        ...deliver_at
+            ? ["Scheduled for ", timeElement(deliver_at)]
+            : ["Published as ", el("a", { href: historyAddress(shown.name, id) }, id)],
+    );
     byId("record").closest("dialog").close();
 });
 startPage("topics", 2_000, load, () => [show(null), topics.load(null)]);

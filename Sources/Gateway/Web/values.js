@@ -64,8 +64,9 @@ function taskOf({ value, source, value_base64 }) {
 }
 
 /** The name and value of each header. A name may have several values. */
-const headersOf = ({ headers, headers_base64 }) => Object.entries({ ...headers, ...headers_base64 })
-    .flatMap(([name, values]) => [values].flat().map((value) => [name, value]));
+const headersOf = ({ headers, headers_base64 }) =>
+    Object.entries({ ...headers, ...headers_base64 })
+        .flatMap(([name, values]) => [values].flat().map((value) => [name, value]));
 
 /** The forms of a record's value, and its headers, in which a search compares a text. */
 export function textsOf(record) {
@@ -108,7 +109,11 @@ export function valueBlock(record) {
 /** A record's key, `more` pairs of a name and a value, and its headers. */
 export function facts(record, ...more) {
     const pairs = [["key", keyOf(record)], ...more, ...headersOf(record)].filter(([, value]) => value !== null);
-    return el("dl", { class: "facts" }, ...pairs.map(([name, value]) => el("div", {}, el("dt", {}, name), el("dd", {}, cut(String(value), FACT_CHARACTERS_MAX)))));
+    return el(
+        "dl",
+        { class: "facts" },
+        ...pairs.map(([name, value]) => el("div", {}, el("dt", {}, name), el("dd", {}, cut(String(value), FACT_CHARACTERS_MAX)))),
+    );
 }
 
 /** A record's value, which opens to show its key and headers too. */

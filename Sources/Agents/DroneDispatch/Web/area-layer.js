@@ -42,7 +42,8 @@ export class AreaLayer {
         const inForce = (city.no_fly ?? []).map((area) => entry(area, area.closure ? "closure" : "published"));
         this.#entries = [
             ...(city.upcoming ?? []).map((area) => entry(area, "upcoming")),
-            ...inForce.filter(({ kind }) => kind === "published"), ...inForce.filter(({ kind }) => kind === "closure"),
+            ...inForce.filter(({ kind }) => kind === "published"),
+            ...inForce.filter(({ kind }) => kind === "closure"),
         ];
         this.#nowMs = nowMs;
         this.layer.redraw();
@@ -90,7 +91,11 @@ export class AreaLayer {
         context.lineJoin = "round";
         for (const { shape, kind } of this.#entries) drawShape(context, view, shape, paints[kind]);
         Object.assign(context, {
-            font: LABEL_FONT, textAlign: "center", textBaseline: "middle", lineWidth: 3, strokeStyle: themeColor("--map-halo"),
+            font: LABEL_FONT,
+            textAlign: "center",
+            textBaseline: "middle",
+            lineWidth: 3,
+            strokeStyle: themeColor("--map-halo"),
         });
         context.setLineDash([]);
         for (const { text, x, y, kind } of this.labels(view)) {

@@ -9,15 +9,18 @@ import { occupancyOf, occupancyText } from "./occupancy-layer.js";
 /** The commands by the last segment of their path. */
 const commands = {
     ground: {
-        label: "Ground", done: "Grounded",
+        label: "Ground",
+        done: "Grounded",
         effect: "A grounded drone gives up its delivery, lands at the nearest charge point, and stays out of service.",
     },
     land: {
-        label: "Land", done: "Landing",
+        label: "Land",
+        done: "Landing",
         effect: "The drone gives up its delivery, lands where it is, whatever is below, and stays out of service.",
     },
     recall: {
-        label: "Recall", done: "Recalled",
+        label: "Recall",
+        done: "Recalled",
         effect: "A recalled drone delivers a parcel that is on board, flies to the nearest charge point, and stays out of service.",
     },
     resume: { label: "Release", done: "Released", effect: "A released drone returns to service and may take off at once." },
@@ -86,9 +89,13 @@ async function removeVehicle(drone, message) {
 }
 
 function buttons(suffix, onClick) {
-    return Object.entries(commands).map(([command, { label, effect }]) => el(
-        "button", { type: "button", class: "small", title: effect, data: { command }, on: { click: () => onClick(command) } },
-        label + suffix));
+    return Object.entries(commands).map(([command, { label, effect }]) =>
+        el(
+            "button",
+            { type: "button", class: "small", title: effect, data: { command }, on: { click: () => onClick(command) } },
+            label + suffix,
+        )
+    );
 }
 
 function failingParcels(command, drones) {

@@ -29,10 +29,17 @@ export function randomKey() {
 /** Asks in a modal dialog, and resolves to true only if the button labelled `action` is pressed. */
 export function confirmed({ question, consequence, action }) {
     const form = el(
-        "form", { method: "dialog" },
-        el("h2", { id: "confirm-title" }, question), el("p", {}, consequence),
-        el("div", { class: "actions" },
-            el("button", { value: "no", autofocus: true }, "Cancel"), el("button", { value: "yes", class: "primary" }, action)));
+        "form",
+        { method: "dialog" },
+        el("h2", { id: "confirm-title" }, question),
+        el("p", {}, consequence),
+        el(
+            "div",
+            { class: "actions" },
+            el("button", { value: "no", autofocus: true }, "Cancel"),
+            el("button", { value: "yes", class: "primary" }, action),
+        ),
+    );
     const dialog = el("dialog", { id: "confirm", "aria-labelledby": "confirm-title" }, form);
     document.body.append(dialog);
     dialog.showModal();

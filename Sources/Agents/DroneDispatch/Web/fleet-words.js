@@ -73,7 +73,9 @@ export function isBreach({ kind }) {
 export function clearanceText({ clearance }) {
     if (!clearance) return null;
     const waitMs = parseTime(clearance.depart_at) - serverNow();
-    return `${number(clearance.altitude)} m${waitMs > 0 ? `, waits ${age(waitMs)} for traffic` : ""}${clearance.diversion ? ", diverted" : ""}`;
+    return `${number(clearance.altitude)} m${waitMs > 0 ? `, waits ${age(waitMs)} for traffic` : ""}${
+        clearance.diversion ? ", diverted" : ""
+    }`;
 }
 
 /** Explains a delivery's `reason`. A vehicle's own text is returned unchanged. */

@@ -58,7 +58,10 @@ export class MapGround {
         if (!isDrawn) graticule(L, this.#map, "grid", bounds).addTo(this.#layers);
         if (isDrawn || this.#tiles) {
             const rings = [bounds.pad(12), bounds].map((box) => [
-                box.getNorthWest(), box.getNorthEast(), box.getSouthEast(), box.getSouthWest(),
+                box.getNorthWest(),
+                box.getNorthEast(),
+                box.getSouthEast(),
+                box.getSouthWest(),
             ]);
             L.polygon(rings, { className: "outside", interactive: false, weight: 1, fillOpacity: 0.5 }).addTo(this.#layers);
         }

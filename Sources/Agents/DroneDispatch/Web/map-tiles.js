@@ -17,7 +17,7 @@ export function tileLayer(L, pane, { url, max_zoom: maxNativeZoom }, onFailing) 
     });
     layer.on("add", () => {
         timer = setInterval(() => {
-            if (!document.hidden) for (const tile of failed) tile.setAttribute("src", tile.src);
+            if (!document.hidden) { for (const tile of failed) tile.setAttribute("src", tile.src); }
         }, RETRY_MS);
     });
     layer.on("remove", () => clearInterval(timer));

@@ -28,9 +28,11 @@ function show(delivery) {
     notice("late", delivery.late ? `It was due by ${time(delivery.latest)}.` : "");
     const window = [delivery.earliest && `Pick-up after ${time(delivery.earliest)}`, delivery.latest && `Due by ${time(delivery.latest)}`];
     setText(byId("window"), window.filter(Boolean).join(" · "));
-    byId("steps").replaceChildren(...Object.entries(STEPS).map(([name, title]) =>
-        el("li", { class: delivery[name] ? "done" : null }, title, delivery[name] ? timeElement(delivery[name]) : null)
-    ));
+    byId("steps").replaceChildren(
+        ...Object.entries(STEPS).map(([name, title]) =>
+            el("li", { class: delivery[name] ? "done" : null }, title, delivery[name] ? timeElement(delivery[name]) : null)
+        ),
+    );
     draw(delivery);
 }
 

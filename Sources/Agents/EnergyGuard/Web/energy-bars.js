@@ -10,7 +10,20 @@ import { amount, drawnName, nodeName, qualityName } from "./energy-figures.js";
 const LABEL_WIDTH = 72;
 /** Distances between the labels of an axis of hours, in minutes. */
 const CLOCK_STEPS = [15, 30, 60, 120, 180, 360, 720, 1_440];
-const METER_COLORS = ["#3b7dd8", "#e08a2e", "#8e6bc9", "#d65c7a", "#2aa7b8", "#b59b1f", "#5f9e3c", "#a86a4a", "#5b63c7", "#c455b5", "#3d8f80", "#c9563c"];
+const METER_COLORS = [
+    "#3b7dd8",
+    "#e08a2e",
+    "#8e6bc9",
+    "#d65c7a",
+    "#2aa7b8",
+    "#b59b1f",
+    "#5f9e3c",
+    "#a86a4a",
+    "#5b63c7",
+    "#c455b5",
+    "#3d8f80",
+    "#c9563c",
+];
 
 export class EnergyBars {
     #box;
@@ -28,29 +41,45 @@ export class EnergyBars {
         const tooltip = {
             title: ([item]) => rangeName(this.#report.periods[item.dataIndex]),
             label: ({ dataset, dataIndex, raw }) => (
-                `${dataset.label}: ${amount(raw === null ? null : raw * dataset.sign, this.#unit)}`
-                + (raw === null || dataset.totals[dataIndex].complete ? "" : ` (${qualityName(dataset.totals[dataIndex])})`)),
+                `${dataset.label}: ${amount(raw === null ? null : raw * dataset.sign, this.#unit)}` +
+                (raw === null || dataset.totals[dataIndex].complete ? "" : ` (${qualityName(dataset.totals[dataIndex])})`)
+            ),
         };
         // The default legend would take the colour of the first bar, which is pale if that period is incomplete.
-        const generateLabels = (chart) => chart.data.datasets.map(({ label, legendColor }, datasetIndex) => (
-            { text: label, fillStyle: legendColor, fontColor: color, lineWidth: 0, datasetIndex, hidden: !chart.isDatasetVisible(datasetIndex) }));
+        const generateLabels = (chart) =>
+            chart.data.datasets.map(({ label, legendColor }, datasetIndex) => (
+                {
+                    text: label,
+                    fillStyle: legendColor,
+                    fontColor: color,
+                    lineWidth: 0,
+                    datasetIndex,
+                    hidden: !chart.isDatasetVisible(datasetIndex),
+                }
+            ));
         this.#chart = new Chart(this.#canvas, {
             type: "bar",
             data: { labels: [], datasets: [] },
             plugins: [{ id: "gaps", beforeDatasetsDraw: (chart) => this.#shadeGaps(chart) }],
             options: {
-                animation: false, maintainAspectRatio: false, devicePixelRatio: Math.max(2, devicePixelRatio),
+                animation: false,
+                maintainAspectRatio: false,
+                devicePixelRatio: Math.max(2, devicePixelRatio),
                 interaction: { mode: "index", intersect: false },
                 scales: {
                     x: {
-                        stacked: true, grid: { drawOnChartArea: false, offset: false, color: line, borderColor: line },
+                        stacked: true,
+                        grid: { drawOnChartArea: false, offset: false, color: line, borderColor: line },
                         afterBuildTicks: (axis) => {
                             axis.ticks = this.#labelled(axis.chart.width).map((value) => ({ value }));
                         },
                         ticks: { color, maxRotation: 0, autoSkip: false },
                     },
                     y: {
-                        stacked: true, beginAtZero: true, grid: { color: line, drawBorder: false }, title: { display: true, color },
+                        stacked: true,
+                        beginAtZero: true,
+                        grid: { color: line, drawBorder: false },
+                        title: { display: true, color },
                         ticks: { color, maxTicksLimit: 7, callback: (value) => number(value, 3) },
                     },
                 },
@@ -68,7 +97,12 @@ export class EnergyBars {
         this.#unit = factor === 1 ? "kWh" : "kW";
         const spacing = report.periods.length > 120 ? 1 : 0.8;
         const series = (label, totals, color, read, sign = 1) => ({
-            label, totals, sign, barPercentage: spacing, categoryPercentage: 1, maxBarThickness: 120,
+            label,
+            totals,
+            sign,
+            barPercentage: spacing,
+            categoryPercentage: 1,
+            maxBarThickness: 120,
             data: totals.map((total) => (typeof read(total) === "number" ? read(total) * factor * sign : null)),
             backgroundColor: totals.map(({ complete }) => (complete ? color : `${color}73`)),
             legendColor: color,
@@ -77,12 +111,15 @@ export class EnergyBars {
         const net = ({ kwh, exported_kwh: exported }) => (kwh === null && exported === undefined ? null : (kwh ?? 0) - (exported ?? 0));
         const datasets = byMeter
             ? [
-                ...others.filter(({ periods }) => periods).map((one, index) => series(nodeName(one), one.periods, METER_COLORS[index], net)),
+                ...others.filter(({ periods }) => periods).map((one, index) =>
+                    series(nodeName(one), one.periods, METER_COLORS[index], net)
+                ),
                 node.rest && series("Unmetered rest", node.rest.periods, "#8b97a3", net),
             ]
             : [
                 series(drawnName(node), node.periods, this.#color("--accent"), ({ kwh }) => kwh),
-                node.exported_kwh !== undefined && series("Exported", node.periods, this.#color("--good"), (total) => total.exported_kwh, -1),
+                node.exported_kwh !== undefined &&
+                series("Exported", node.periods, this.#color("--good"), (total) => total.exported_kwh, -1),
             ];
         const { data, options } = this.#chart;
         data.labels = report.periods.map(({ from }) => axisLabel(from, report.by));

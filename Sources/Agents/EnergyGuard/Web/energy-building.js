@@ -5,10 +5,33 @@ import { send, session } from "./api.js";
 import { poll } from "./poll.js";
 import { reviewSection } from "./energy-review.js";
 import { EnergyBars } from "./energy-bars.js";
-import { addDays, dateName, dateOf, following, lastDay, monthStart, rangeAround, rangeName, simplified, unitOf, widened } from "./energy-dates.js";
 import {
-    amount, buildingAddress, changeChip, costTable, daysWithData, gapNotes, getBuilding, headline, incompleteChip, keyFigures, meterTable,
-    money, nodeName,
+    addDays,
+    dateName,
+    dateOf,
+    following,
+    lastDay,
+    monthStart,
+    rangeAround,
+    rangeName,
+    simplified,
+    unitOf,
+    widened,
+} from "./energy-dates.js";
+import {
+    amount,
+    buildingAddress,
+    changeChip,
+    costTable,
+    daysWithData,
+    gapNotes,
+    getBuilding,
+    headline,
+    incompleteChip,
+    keyFigures,
+    meterTable,
+    money,
+    nodeName,
 } from "./energy-figures.js";
 import { currentView } from "./energy-tabs.js";
 import { chosen, go, link, navigation, remember } from "./energy-view.js";
@@ -37,7 +60,10 @@ export async function loadOutline() {
     const { nodes } = outline;
     const index = Math.max(0, nodes.findIndex((node) => String(node.floor) === floor || node.group === group));
     const end = nodes.findIndex((node, place) => place > index && node.depth <= nodes[index].depth);
-    const path = Array.from({ length: nodes[index].depth + 1 }, (_, depth) => nodes.slice(0, index + 1).findLast((node) => node.depth === depth));
+    const path = Array.from(
+        { length: nodes[index].depth + 1 },
+        (_, depth) => nodes.slice(0, index + 1).findLast((node) => node.depth === depth),
+    );
     const days = daysWithData([nodes[index]]) ?? daysWithData(nodes.slice(index, end < 0 ? undefined : end));
     return { ...outline, path, days, today: dateOf(outline.now) };
 }
@@ -114,7 +140,12 @@ export class Building {
             this.#staleAt = began + PAUSE_FACTOR * (performance.now() - began);
         } catch (problem) {
             if (problem.code !== "too_many_meters" && problem.code !== "meter_not_found") throw problem;
-            showEmpty(explain(problem), problem.status === 404 ? link({ meter: null, group: null }, "Show the building") : link({ view: "live" }, "Show live readings"));
+            showEmpty(
+                explain(problem),
+                problem.status === 404
+                    ? link({ meter: null, group: null }, "Show the building")
+                    : link({ view: "live" }, "Show live readings"),
+            );
         } finally {
             byId("range").ariaBusy = null;
         }
@@ -125,14 +156,25 @@ export class Building {
         const nameOf = (node) => (node.depth === 0 ? outline.name ?? "Building" : nodeName(node));
         byId("building-title").replaceChildren(
             ...outline.path.slice(0, -1).flatMap((node) => [link(addressOf(node.depth === 0 ? {} : node), nameOf(node)), " › "]),
-            nameOf(outline.path.at(-1)));
+            nameOf(outline.path.at(-1)),
+        );
         if (!outline.days) {
-            return showEmpty("No meter has data yet.", link({ view: "import" }, "Import a file"), " or ", link({ view: "setup" }, "connect a meter"));
+            return showEmpty(
+                "No meter has data yet.",
+                link({ view: "import" }, "Import a file"),
+                " or ",
+                link({ view: "setup" }, "connect a meter"),
+            );
         }
         byId("building-empty").hidden = true;
         byId("building-content").hidden = false;
         const { first, last } = outline.days;
-        setText(byId("building-span"), `Data ${last < outline.today ? `from ${dateName(first, "date")} to ${dateName(last, "date")}` : `since ${dateName(first, "date")}`} · times in ${outline.time_zone}`);
+        setText(
+            byId("building-span"),
+            `Data ${
+                last < outline.today ? `from ${dateName(first, "date")} to ${dateName(last, "date")}` : `since ${dateName(first, "date")}`
+            } · times in ${outline.time_zone}`,
+        );
         byId("building-actions").replaceChildren(link({ view: "report", month: null }, "Monthly report"));
         byId("glance").replaceChildren(...glance(outline.today, day, month));
         setData(document.body, "building", "shown");
@@ -155,9 +197,13 @@ export class Building {
         const isOutside = dateOf(report.from) > this.#outline.days.last || lastDay(report) < this.#outline.days.first;
         showNotes([...gapNotes(report), ...(isOutside ? [link(DEFAULT_RANGE, "Show the newest data")] : [])]);
         byId("range-meters").replaceChildren(...meterTable(report, (node) => (
-            node.depth === 0 ? nodeName(node) : link({ ...addressOf(node), ...(node.kwh === null ? DEFAULT_RANGE : {}) }, nodeName(node)))));
+            node.depth === 0 ? nodeName(node) : link({ ...addressOf(node), ...(node.kwh === null ? DEFAULT_RANGE : {}) }, nodeName(node))
+        )));
         byId("range-cost").replaceChildren(
-            report.currency ? costTable(report) : el("p", { class: "empty" }, link({ view: "setup" }, "Enter the tariff"), " to see what this energy costs."));
+            report.currency
+                ? costTable(report)
+                : el("p", { class: "empty" }, link({ view: "setup" }, "Enter the tariff"), " to see what this energy costs."),
+        );
         showWaste(byId("range-waste"), report, selectedPart());
         this.#drawChart();
     }
@@ -172,7 +218,10 @@ export class Building {
     async #saveTable() {
         const { from, to, by } = this.#report;
         const response = await send(buildingAddress("/consumption.csv", { ...selectedPart(), from, to, by }));
-        const anchor = el("a", { href: URL.createObjectURL(await response.blob()), download: `consumption-${dateOf(from)}-${lastDay({ to })}.csv` });
+        const anchor = el("a", {
+            href: URL.createObjectURL(await response.blob()),
+            download: `consumption-${dateOf(from)}-${lastDay({ to })}.csv`,
+        });
         anchor.click();
         URL.revokeObjectURL(anchor.href);
     }
@@ -186,7 +235,11 @@ async function load() {
     const last = [outline.days.last, outline.today].sort()[0];
     const thisMonth = rangeAround(last, "month");
     const usual = last === outline.today ? thisMonth : latestDays(outline.days, 366);
-    const wanted = { ...(chosen("from") ? { from: chosen("from"), to: chosen("to") } : usual), by: chosen("by"), compare: chosen("compare") };
+    const wanted = {
+        ...(chosen("from") ? { from: chosen("from"), to: chosen("to") } : usual),
+        by: chosen("by"),
+        compare: chosen("compare"),
+    };
     const month = getBuilding("/report", { ...part, ...thisMonth });
     const isThisMonth = wanted.from === thisMonth.from && wanted.to === thisMonth.to && wanted.by === null && wanted.compare === null;
     const range = isThisMonth ? month : getBuilding("/report", { ...part, ...wanted }).catch((problem) => {
@@ -212,8 +265,11 @@ function glance(today, day, month) {
         ];
         const anchor = link(
             { ...simplified(range), by: null },
-            el("h2", {}, title, el("span", { class: "muted" }, rangeName(range))), headline(figures.kwh, "kWh"),
-            el("p", { class: "facts" }, facts.filter(Boolean).join(" · ")), el("p", { class: "muted" }, incompleteChip(figures), ...comparison));
+            el("h2", {}, title, el("span", { class: "muted" }, rangeName(range))),
+            headline(figures.kwh, "kWh"),
+            el("p", { class: "facts" }, facts.filter(Boolean).join(" · ")),
+            el("p", { class: "muted" }, incompleteChip(figures), ...comparison),
+        );
         anchor.className = "panel";
         return anchor;
     };
@@ -225,7 +281,12 @@ function glance(today, day, month) {
     const [isToday, isThisMonth] = [dateOf(day.from) === today, dateOf(month.from) === monthStart(today)];
     return [
         card(isToday ? "Today" : "Last day with data", day, day.nodes[0], compared(day, isToday ? "yesterday" : "the day before")),
-        card(isThisMonth ? "This month" : "Last month with data", month, month.nodes[0], compared(month, isThisMonth ? "last month" : "the month before")),
+        card(
+            isThisMonth ? "This month" : "Last month with data",
+            month,
+            month.nodes[0],
+            compared(month, isThisMonth ? "last month" : "the month before"),
+        ),
         card(isThisMonth ? "Last month" : "The month before", month.previous, month.nodes[0].previous, []),
     ];
 }

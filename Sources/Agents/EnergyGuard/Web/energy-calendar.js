@@ -21,10 +21,12 @@ export function mount(element) {
     const dates = el("textarea", { rows: 4, spellcheck: "false", placeholder: "2026-12-08 Name\n2026-12-24..2027-01-06 Winter closure" });
     const clear = el("button", { type: "button", on: { click: clearAll } }, "Remove all");
     const controls = el(
-        "div", { class: "calendar-controls" },
+        "div",
+        { class: "calendar-controls" },
         el("label", { class: "field" }, "Replace with a file (iCalendar or a list of dates)", file),
         el("label", { class: "field" }, "Or edit the dates, one date or range on each line", dates),
-        el("p", {}, el("button", { type: "button", class: "primary", on: { click: saveDates } }, "Save dates"), " ", clear));
+        el("p", {}, el("button", { type: "button", class: "primary", on: { click: saveDates } }, "Save dates"), " ", clear),
+    );
     const hint = el("p", { class: "muted" }, "Sign in as an administrator to change the calendar.");
     const error = el("p", { class: "form-error", role: "alert" });
     document.head.append(el("link", { rel: "stylesheet", href: new URL("energy-calendar.css", import.meta.url) }));
@@ -50,9 +52,11 @@ export function mount(element) {
 
     function drawYear() {
         const ofYear = spans(holidays.filter(({ date }) => date.startsWith(year.value)));
-        rows.replaceChildren(...ofYear.map(({ from, to, name }) =>
-            el("tr", {}, el("td", {}, dayFormat.formatRange(Date.parse(from), Date.parse(to))), el("td", {}, name))
-        ));
+        rows.replaceChildren(
+            ...ofYear.map(({ from, to, name }) =>
+                el("tr", {}, el("td", {}, dayFormat.formatRange(Date.parse(from), Date.parse(to))), el("td", {}, name))
+            ),
+        );
     }
 
     /** Runs a request that returns the calendar, with the form disabled meanwhile. */

@@ -12,25 +12,40 @@ const QUARTER = { ...TIME, step: 900, required: true };
 const NUMBER = { inputmode: "decimal", autocomplete: "off" };
 /** The label and the attributes of each input, by its member in the API. */
 const inputs = {
-    from: ["From", QUARTER], to: ["To", QUARTER], kwh: ["True consumption, kWh", { ...NUMBER, required: true }],
-    exported_kwh: ["True export, kWh (optional)", NUMBER], at: ["Replaced at", { ...TIME, required: true }],
-    old_kwh: ["Old meter's last kWh (optional)", NUMBER], new_kwh: ["New meter's first kWh (optional)", NUMBER],
-    factor: ["Factor", { ...NUMBER, required: true }], net_phases: ["Offset import against export", { type: "checkbox", checked: true }],
-    valid_from: ["From (empty: always)", TIME], comment: ["Reason (optional)", { maxlength: 100 }],
+    from: ["From", QUARTER],
+    to: ["To", QUARTER],
+    kwh: ["True consumption, kWh", { ...NUMBER, required: true }],
+    exported_kwh: ["True export, kWh (optional)", NUMBER],
+    at: ["Replaced at", { ...TIME, required: true }],
+    old_kwh: ["Old meter's last kWh (optional)", NUMBER],
+    new_kwh: ["New meter's first kWh (optional)", NUMBER],
+    factor: ["Factor", { ...NUMBER, required: true }],
+    net_phases: ["Offset import against export", { type: "checkbox", checked: true }],
+    valid_from: ["From (empty: always)", TIME],
+    comment: ["Reason (optional)", { maxlength: 100 }],
 };
 const since = (item) => (item.valid_from ? `from ${timeName(item.valid_from)}` : "for all dates");
 const kinds = {
     energy: {
-        title: "Wrong consumption", members: ["from", "to", "kwh", "exported_kwh"],
-        describe: (item) => `${rangeName(item)}: ${number(item.kwh, 3)} kWh${"exported_kwh" in item ? `, ${number(item.exported_kwh, 3)} kWh exported` : ""}`,
+        title: "Wrong consumption",
+        members: ["from", "to", "kwh", "exported_kwh"],
+        describe: (item) =>
+            `${rangeName(item)}: ${number(item.kwh, 3)} kWh${
+                "exported_kwh" in item ? `, ${number(item.exported_kwh, 3)} kWh exported` : ""
+            }`,
     },
     swap: {
-        title: "Replaced meter", members: ["at", "old_kwh", "new_kwh"],
-        describe: (item) => `Replaced ${timeName(item.at)}${"old_kwh" in item ? `, from ${number(item.old_kwh, 3)} to ${number(item.new_kwh, 3)} kWh` : ""}`,
+        title: "Replaced meter",
+        members: ["at", "old_kwh", "new_kwh"],
+        describe: (item) =>
+            `Replaced ${timeName(item.at)}${
+                "old_kwh" in item ? `, from ${number(item.old_kwh, 3)} to ${number(item.new_kwh, 3)} kWh` : ""
+            }`,
     },
     factor: { title: "Transformer factor", members: ["factor", "valid_from"], describe: (item) => `Factor ${item.factor} ${since(item)}` },
     net_phases: {
-        title: "Netting of phases", members: ["net_phases", "valid_from"],
+        title: "Netting of phases",
+        members: ["net_phases", "valid_from"],
         describe: (item) => `Phases ${item.net_phases ? "netted" : "not netted"} ${since(item)}`,
     },
 };
@@ -47,15 +62,38 @@ export function mount(element) {
     const list = el("ul", { class: "history" });
     const [message, run] = statusLine((name) => inputs[name]?.[0] ?? name);
     const hint = el("p", { class: "muted" });
-    const fields = el("fieldset", {}, values, el("div", { class: "actions" }, message, el("button", { type: "submit", class: "primary" }, "Correct")));
-    const form = el("form", { class: "editor" }, hint, el("div", { class: "fields" }, labelled("Floor", floor), labelled("Correction", kind)), fields, list);
+    const fields = el(
+        "fieldset",
+        {},
+        values,
+        el("div", { class: "actions" }, message, el("button", { type: "submit", class: "primary" }, "Correct")),
+    );
+    const form = el(
+        "form",
+        { class: "editor" },
+        hint,
+        el("div", { class: "fields" }, labelled("Floor", floor), labelled("Correction", kind)),
+        fields,
+        list,
+    );
 
     function row(item, path) {
-        const notes = [item.comment, `by ${item.made_by}, ${timeName(item.made_at)}`, item.undone_at && `undone by ${item.undone_by}, ${timeName(item.undone_at)}`];
+        const notes = [
+            item.comment,
+            `by ${item.made_by}, ${timeName(item.made_at)}`,
+            item.undone_at && `undone by ${item.undone_by}, ${timeName(item.undone_at)}`,
+        ];
         return el(
-            "li", {},
-            el("div", {}, el(item.undone_at ? "s" : "span", {}, kinds[item.kind].describe(item)), el("p", { class: "muted" }, notes.filter(Boolean).join(" · "))),
-            item.undone_at || !session.mayOperate ? null : action("Undo", () => run(() => change("DELETE", `${path}/${item.id}`))));
+            "li",
+            {},
+            el(
+                "div",
+                {},
+                el(item.undone_at ? "s" : "span", {}, kinds[item.kind].describe(item)),
+                el("p", { class: "muted" }, notes.filter(Boolean).join(" · ")),
+            ),
+            item.undone_at || !session.mayOperate ? null : action("Undo", () => run(() => change("DELETE", `${path}/${item.id}`))),
+        );
     }
 
     async function load() {
@@ -79,12 +117,18 @@ export function mount(element) {
     }
 
     function showInputs() {
-        values.replaceChildren(...[...kinds[kind.value].members, "comment"].map((name) => labelled(inputs[name][0], el("input", { name, ...inputs[name][1] }))));
+        values.replaceChildren(
+            ...[...kinds[kind.value].members, "comment"].map((name) =>
+                labelled(inputs[name][0], el("input", { name, ...inputs[name][1] }))
+            ),
+        );
     }
 
     function refresh() {
         fields.disabled = !session.mayOperate;
-        hint.textContent = `A correction changes consumption and cost, and can be undone. Times are the building's.${fields.disabled ? " Sign in as an operator to make one." : ""}`;
+        hint.textContent = `A correction changes consumption and cost, and can be undone. Times are the building's.${
+            fields.disabled ? " Sign in as an operator to make one." : ""
+        }`;
         run(load);
     }
 

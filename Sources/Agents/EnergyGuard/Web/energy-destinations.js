@@ -11,7 +11,10 @@ const TEST_TIMEOUT_MS = 50_000;
 
 const formats = { json: "Webhook", slack: "Slack", teams: "Teams", ntfy: "ntfy", alertmanager: "Alertmanager", email: "E-mail" };
 const states = {
-    requested: ["sending…", ""], sending: ["sending…", ""], delivered: ["test accepted", "good"], failed: ["test failed", "bad"],
+    requested: ["sending…", ""],
+    sending: ["sending…", ""],
+    delivered: ["test accepted", "good"],
+    failed: ["test failed", "bad"],
     unknown: ["result unknown", "warn"],
 };
 
@@ -65,9 +68,20 @@ export function mount(element) {
 function row({ format, address, test }, isDisabled, onTest) {
     const [text, tone] = states[test?.state] ?? [];
     return el(
-        "li", {}, el("b", {}, formats[format] ?? format), el("span", { class: "muted" }, address),
+        "li",
+        {},
+        el("b", {}, formats[format] ?? format),
+        el("span", { class: "muted" }, address),
         el("button", { type: "button", disabled: isDisabled, on: { click: onTest } }, "Send a test"),
         text
-            ? el("p", {}, el("span", { class: `chip ${tone}` }, text), " ", test.at ? timeElement(test.at) : null, test.detail ? ` ${test.detail}` : null)
-            : null);
+            ? el(
+                "p",
+                {},
+                el("span", { class: `chip ${tone}` }, text),
+                " ",
+                test.at ? timeElement(test.at) : null,
+                test.detail ? ` ${test.detail}` : null,
+            )
+            : null,
+    );
 }

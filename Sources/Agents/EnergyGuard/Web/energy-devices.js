@@ -14,18 +14,33 @@ const MEASURES = [["kw", "kW", 3], ["kwh", "kWh", 2], ["exported_kwh", "kWh expo
 
 /** The values to which a script's fields can be mapped, with their units. The first unit is the default. */
 const TARGETS = [
-    ["kwh", "Energy register", ["kWh", "Wh"]], ["exported_kwh", "Export register", ["kWh", "Wh"]], ["kw", "Power", ["W", "kW"]],
-    ["amps", "Current", ["A", "mA"]], ["volts", "Voltage", ["V"]],
+    ["kwh", "Energy register", ["kWh", "Wh"]],
+    ["exported_kwh", "Export register", ["kWh", "Wh"]],
+    ["kw", "Power", ["W", "kW"]],
+    ["amps", "Current", ["A", "mA"]],
+    ["volts", "Voltage", ["V"]],
 ];
 
 /** A choice among a script's fields for each value of a meter. */
 function mappingFields({ fields = {}, mapping = {} }) {
     return TARGETS.map(([name, label, units]) => {
-        const options = new Map([["", "none"], ...Object.entries(fields).flatMap(([path, value]) => (
-            units.map((unit, index) => [index === 0 ? path : `${path}:${unit}`, `${path}: ${value} ${unit}`])))]);
+        const options = new Map([
+            ["", "none"],
+            ...Object.entries(fields).flatMap(([path, value]) => (
+                units.map((unit, index) => [index === 0 ? path : `${path}:${unit}`, `${path}: ${value} ${unit}`])
+            )),
+        ]);
         if (mapping[name] && !options.has(mapping[name])) options.set(mapping[name], mapping[name]);
-        return el("label", { class: "field" }, label,
-            el("select", { name }, ...[...options].map(([value, text]) => el("option", { value, selected: value === mapping[name] }, text))));
+        return el(
+            "label",
+            { class: "field" },
+            label,
+            el(
+                "select",
+                { name },
+                ...[...options].map(([value, text]) => el("option", { value, selected: value === mapping[name] }, text)),
+            ),
+        );
     });
 }
 
@@ -56,7 +71,14 @@ class DeviceRow {
     constructor(id, onChange) {
         this.#path = `/devices/${encodeURIComponent(id)}`;
         this.#onChange = onChange;
-        this.#input = el("input", { type: "number", min: 0, max: 1_000_000, required: true, placeholder: "Floor", "aria-label": `Floor of ${id}` });
+        this.#input = el("input", {
+            type: "number",
+            min: 0,
+            max: 1_000_000,
+            required: true,
+            placeholder: "Floor",
+            "aria-label": `Floor of ${id}`,
+        });
         this.#form = el("form", {}, this.#input, el("button", { type: "submit" }, "Assign"), this.#unassign, this.#remove);
         this.#form.addEventListener("submit", (event) => {
             event.preventDefault();
@@ -67,11 +89,19 @@ class DeviceRow {
         this.#mappingForm.addEventListener("submit", (event) => {
             event.preventDefault();
             this.#mapping.open = false;
-            this.#send("PUT", { floor: this.#floor, mapping: Object.fromEntries([...new FormData(this.#mappingForm)].filter(([, path]) => path)) });
+            this.#send("PUT", {
+                floor: this.#floor,
+                mapping: Object.fromEntries([...new FormData(this.#mappingForm)].filter(([, path]) => path)),
+            });
         });
         this.element = el(
-            "li", { data: { device: id } },
-            el("div", {}, el("p", {}, el("strong", {}, id), " ", this.#state), this.#values, this.#problem), this.#form, this.#mapping, this.#error);
+            "li",
+            { data: { device: id } },
+            el("div", {}, el("p", {}, el("strong", {}, id), " ", this.#state), this.#values, this.#problem),
+            this.#form,
+            this.#mapping,
+            this.#error,
+        );
     }
 
     show(device) {
@@ -141,9 +171,14 @@ export function mount(element) {
         for (const device of shown) rows.get(device.id).show(device);
         search.hidden = devices.length <= 10 && !wanted;
         const count = found.length > shown.length || wanted ? `${shown.length} of ${number(devices.length)} devices are shown. ` : "";
-        setText(note, devices.length === 0
-            ? "Tasmota, Shelly, Zigbee2MQTT and DSMR meters appear here with their first message."
-            : `${count}A device's readings are stored once it has a floor.${session.mayOperate ? "" : " Sign in as an operator to assign one."}`);
+        setText(
+            note,
+            devices.length === 0
+                ? "Tasmota, Shelly, Zigbee2MQTT and DSMR meters appear here with their first message."
+                : `${count}A device's readings are stored once it has a floor.${
+                    session.mayOperate ? "" : " Sign in as an operator to assign one."
+                }`,
+        );
     }
 
     async function load() {

@@ -15,13 +15,25 @@ export class InputError extends Error {}
 export function mountEditor(element, { path, fill, read, fieldName, loadContext = () => null, afterSave = () => {} }) {
     const content = el("div", { class: "content" });
     const message = el("p", { role: "status" });
-    const fields = el("fieldset", {}, content, el(
-        "div", { class: "actions" }, message,
-        el("button", { type: "button", on: { click: () => load().then(() => say("")) } }, "Discard changes"),
-        el("button", { type: "submit", class: "primary" }, "Save")));
+    const fields = el(
+        "fieldset",
+        {},
+        content,
+        el(
+            "div",
+            { class: "actions" },
+            message,
+            el("button", { type: "button", on: { click: () => load().then(() => say("")) } }, "Discard changes"),
+            el("button", { type: "submit", class: "primary" }, "Save"),
+        ),
+    );
     const signIn = el(
-        "p", { class: "muted" }, "To make changes, ",
-        el("button", { type: "button", class: "link", on: { click: () => byId("sign-in").click() } }, "sign in"), " as an administrator.");
+        "p",
+        { class: "muted" },
+        "To make changes, ",
+        el("button", { type: "button", class: "link", on: { click: () => byId("sign-in").click() } }, "sign in"),
+        " as an administrator.",
+    );
     const form = el("form", { class: "editor" }, signIn, fields);
     let [version, isEdited] = [null, false];
 

@@ -81,9 +81,11 @@ export function incompleteChip(figures) {
 export function keyFigures(report) {
     const [node] = report.nodes;
     const { previous, peak, cost } = node;
-    const figure = (title, value, ...notes) => el("div", { class: "figure" }, el("h3", {}, title), value, ...notes.map((note) => el("p", { class: "muted" }, note)));
+    const figure = (title, value, ...notes) =>
+        el("div", { class: "figure" }, el("h3", {}, title), value, ...notes.map((note) => el("p", { class: "muted" }, note)));
     const period = report.previous.from === report.preceding.from ? "Previous period" : "Period last year";
-    const before = (text, isComplete = true) => `${report.ongoing ? `Whole ${period.toLowerCase()}` : period}: ${text}${isComplete || text === UNKNOWN ? "" : " (incomplete)"}`;
+    const before = (text, isComplete = true) =>
+        `${report.ongoing ? `Whole ${period.toLowerCase()}` : period}: ${text}${isComplete || text === UNKNOWN ? "" : " (incomplete)"}`;
     const drawn = headline(node.kwh, "kWh");
     const change = changeChip(report, node);
     if (report.ongoing) change?.append(" so far");
@@ -91,7 +93,9 @@ export function keyFigures(report) {
     const price = el("p", { class: `value ${cost ? "" : "unknown"}` }, report.currency ? money(cost?.total, report.currency) : "no tariff");
     if (cost && !cost.complete) price.append(" ", el("span", { class: "chip" }, "incomplete"));
     const highest = headline(peak?.kw, "kW");
-    if (peak && !peak.complete) highest.prepend(el("small", { title: "Readings are missing, or more than a quarter of an hour apart" }, "at least "));
+    if (peak && !peak.complete) {
+        highest.prepend(el("small", { title: "Readings are missing, or more than a quarter of an hour apart" }, "at least "));
+    }
     return [
         figure(drawnName(node), drawn, before(amount(previous.kwh, "kWh"), previous.complete)),
         node.exported_kwh === undefined
@@ -108,19 +112,30 @@ export function keyFigures(report) {
 function solarFigures({ nodes, currency }, before) {
     const [{ solar, previous, cost }] = nodes;
     if (!solar || nodes.length === 1) return [];
-    const figure = (title, value, note) => el("div", { class: "figure solar" }, el("h3", {}, title), value, el("p", { class: "muted" }, note));
-    const energy = (title, name) => figure(title, headline(solar[name], "kWh"), before(amount(previous.solar[name], "kWh"), previous.solar.complete));
+    const figure = (title, value, note) =>
+        el("div", { class: "figure solar" }, el("h3", {}, title), value, el("p", { class: "muted" }, note));
+    const energy = (title, name) =>
+        figure(title, headline(solar[name], "kWh"), before(amount(previous.solar[name], "kWh"), previous.solar.complete));
     const text = (value) => el("p", { class: `value ${value === UNKNOWN ? "unknown" : ""}` }, value);
     const share = (kwh) => (kwh > 0 ? percent(solar.self_consumed_kwh / kwh) : UNKNOWN);
     const generated = energy(solar.complete ? "Generated" : "Generated (incomplete)", "generated_kwh");
     if (solar.self_consumed_kwh === null) {
-        return [generated, figure("Self-consumed", text(UNKNOWN), "This needs the export of a main meter, and a meter on every generator.")];
+        return [
+            generated,
+            figure("Self-consumed", text(UNKNOWN), "This needs the export of a main meter, and a meter on every generator."),
+        ];
     }
     const credit = cost?.lines.filter(({ kind }) => kind === "export").reduce((sum, line) => sum - line.amount, 0);
     return [
-        generated, energy("Self-consumed", "self_consumed_kwh"), energy("Real consumption", "consumption_kwh"),
+        generated,
+        energy("Self-consumed", "self_consumed_kwh"),
+        energy("Real consumption", "consumption_kwh"),
         figure("Covered by solar", text(share(solar.consumption_kwh)), `${share(solar.generated_kwh)} of the generation was used here`),
-        figure("Solar saving", text(money(solar.saving, currency)), currency ? `And ${money(credit, currency)} for export` : "There is no tariff."),
+        figure(
+            "Solar saving",
+            text(money(solar.saving, currency)),
+            currency ? `And ${money(credit, currency)} for export` : "There is no tariff.",
+        ),
     ];
 }
 
@@ -128,14 +143,17 @@ function solarFigures({ nodes, currency }, before) {
 export function gapNotes(report) {
     const [node] = report.nodes;
     const silent = report.nodes.filter((one) => one.floor !== undefined && !hasData(one));
-    const names = silent.slice(0, NAMED_MAX).map(nodeName).join(", ") + (silent.length > NAMED_MAX ? ` and ${number(silent.length - NAMED_MAX)} more` : "");
+    const names = silent.slice(0, NAMED_MAX).map(nodeName).join(", ") +
+        (silent.length > NAMED_MAX ? ` and ${number(silent.length - NAMED_MAX)} more` : "");
     const rests = report.nodes.filter(({ rest, missing }) => typeof rest?.kwh === "number" && missing.length > 0);
     const exceeded = report.nodes.find(({ rest, kwh }) => rest?.complete && rest.kwh < -0.02 * kwh);
     if (!report.nodes.some(hasData)) return ["There is no data in this range."];
     return [
-        silent.length > 0 && `No data in this range from ${names}.${rests.length > 0 ? " Any energy used there is part of the unmetered rest." : ""}`,
+        silent.length > 0 &&
+        `No data in this range from ${names}.${rests.length > 0 ? " Any energy used there is part of the unmetered rest." : ""}`,
         hasData(node) && !node.complete && `The totals are incomplete: ${qualityNote(node)}.`,
-        exceeded && `The meters under ${nodeName(exceeded)} show more than it does. Either the tree is wrong, or some generation has no meter.`,
+        exceeded &&
+        `The meters under ${nodeName(exceeded)} show more than it does. Either the tree is wrong, or some generation has no meter.`,
     ].filter(Boolean);
 }
 
@@ -177,24 +195,39 @@ export function meterTable(report, title) {
     const heading = (text, className = "") => el("th", { scope: "col", class: `n ${className}` }, text);
     const blank = (className) => cell(nothing, true, `muted ${className}`);
     const head = el(
-        "tr", {}, el("th", { scope: "col" }, "Meter"), el("td", { class: "share" }), heading("kWh"), exports ? heading("Exported", "medium") : null,
-        heading("Previous", "wide"), heading("Change"), heading("Base kW", "wide"), heading("Peak kW", "medium"), report.currency ? heading("Cost") : null);
-    const body = rows.map((row) => el(
-        "tr", { class: row.isRest ? "rest" : row.depth === 0 ? "total" : null },
-        el("th", { scope: "row", style: `--depth: ${row.depth}` }, row.isRest ? "Unmetered rest" : title(row)),
-        el("td", { class: "share" }, bar(row.kwh, "drawn"), bar(row.exported_kwh, "exported")),
-        energyCell(row),
-        !exports ? null : row.exported_kwh === undefined ? blank("medium") : cell(amount(row.exported_kwh), row.complete, "medium"),
-        cell(amount(row.previous.kwh), row.previous.complete, "wide"),
-        el("td", { class: "n muted" }, (!row.isRest && changeChip(report, row)) || nothing),
-        row.isRest ? blank("wide") : cell(amount(row.base_load_kw), true, "wide"),
-        row.isRest ? blank("medium") : cell(amount(row.peak?.kw), row.peak?.complete, "medium"),
-        !report.currency ? null : row.isRest ? blank("") : cell(money(row.cost?.total, report.currency), row.cost?.complete)));
+        "tr",
+        {},
+        el("th", { scope: "col" }, "Meter"),
+        el("td", { class: "share" }),
+        heading("kWh"),
+        exports ? heading("Exported", "medium") : null,
+        heading("Previous", "wide"),
+        heading("Change"),
+        heading("Base kW", "wide"),
+        heading("Peak kW", "medium"),
+        report.currency ? heading("Cost") : null,
+    );
+    const body = rows.map((row) =>
+        el(
+            "tr",
+            { class: row.isRest ? "rest" : row.depth === 0 ? "total" : null },
+            el("th", { scope: "row", style: `--depth: ${row.depth}` }, row.isRest ? "Unmetered rest" : title(row)),
+            el("td", { class: "share" }, bar(row.kwh, "drawn"), bar(row.exported_kwh, "exported")),
+            energyCell(row),
+            !exports ? null : row.exported_kwh === undefined ? blank("medium") : cell(amount(row.exported_kwh), row.complete, "medium"),
+            cell(amount(row.previous.kwh), row.previous.complete, "wide"),
+            el("td", { class: "n muted" }, (!row.isRest && changeChip(report, row)) || nothing),
+            row.isRest ? blank("wide") : cell(amount(row.base_load_kw), true, "wide"),
+            row.isRest ? blank("medium") : cell(amount(row.peak?.kw), row.peak?.complete, "medium"),
+            !report.currency ? null : row.isRest ? blank("") : cell(money(row.cost?.total, report.currency), row.cost?.complete),
+        )
+    );
     const table = el("table", { class: "meters" }, el("thead", {}, head), el("tbody", {}, ...body));
     const notes = [
         rows.length > 1 && "A meter includes the meters under it.",
         report.ongoing && "The change compares the same part of both periods.",
-        report.currency && rows.length > 1 && "Only the whole building has standing and demand charges, and a sub-meter earns no export credit.",
+        report.currency && rows.length > 1 &&
+        "Only the whole building has standing and demand charges, and a sub-meter earns no export credit.",
         table.querySelector("abbr") && "* Readings are missing, in doubt or too far apart.",
     ];
     return [el("div", { class: "table" }, table), el("p", { class: "footnote" }, notes.filter(Boolean).join(" "))];
@@ -227,10 +260,18 @@ export function costTable({ nodes: [{ cost }], currency }) {
             ? `${percent(line.price, { maximumFractionDigits: 3 })} of ${money(line.quantity, currency)}`
             : amount(line.quantity, unit) + (line.kind === "unpriced" ? "" : ` × ${rate}${share}`);
         return el(
-            "tr", {}, el("th", { scope: "row" }, title, el("small", {}, product + (line.from ? ` · ${rangeName(line)}` : ""))),
-            cell(line.kind === "unpriced" ? UNKNOWN : money(line.amount, currency)));
+            "tr",
+            {},
+            el("th", { scope: "row" }, title, el("small", {}, product + (line.from ? ` · ${rangeName(line)}` : ""))),
+            cell(line.kind === "unpriced" ? UNKNOWN : money(line.amount, currency)),
+        );
     });
-    const total = el("tr", { class: "total" }, el("th", { scope: "row" }, cost.complete ? "Total" : "Total of what is known"), cell(money(cost.total, currency)));
+    const total = el(
+        "tr",
+        { class: "total" },
+        el("th", { scope: "row" }, cost.complete ? "Total" : "Total of what is known"),
+        cell(money(cost.total, currency)),
+    );
     return el("table", { class: "bill" }, el("tbody", {}, ...rows, total));
 }
 

@@ -29,15 +29,19 @@ export function announceChange(item) {
 function stateNode(item) {
     const share = `${Math.floor(100 * item.published / item.readings)} %`;
     switch (item.state) {
-    case "publishing":
-        return el("span", { class: "chip info" }, `adding to the history, ${share}`);
-    case "interrupted":
-        return el("p", {}, el("span", { class: "chip warn" }, `interrupted at ${share}`),
-            el("span", { class: "muted" }, " The whole file counts. Import it again to complete its history."));
-    case "undoing":
-        return el("span", { class: "chip warn" }, "being undone");
-    default:
-        return null;
+        case "publishing":
+            return el("span", { class: "chip info" }, `adding to the history, ${share}`);
+        case "interrupted":
+            return el(
+                "p",
+                {},
+                el("span", { class: "chip warn" }, `interrupted at ${share}`),
+                el("span", { class: "muted" }, " The whole file counts. Import it again to complete its history."),
+            );
+        case "undoing":
+            return el("span", { class: "chip warn" }, "being undone");
+        default:
+            return null;
     }
 }
 
@@ -76,15 +80,25 @@ export function importList({ onPage, onReplace }) {
         const [from, to] = [floors.map((floor) => floor.from).sort()[0], floors.map((floor) => floor.to).sort().at(-1)];
         const cell = (label, content) => el("td", { data: { label } }, content);
         const button = (text, click) => el("button", { type: "button", "aria-label": `${text} ${item.name}`, on: { click } }, text);
-        return el("tr", { data: { import: item.id } },
+        return el(
+            "tr",
+            { data: { import: item.id } },
             el("td", {}, `${item.name} `, item.override ? el("span", { class: "chip" }, "overrides") : null, stateNode(item)),
             cell("Floor", floors.length === 1 ? floorLink(floors[0].floor, `${floors[0].floor}`) : `${number(floors.length)} floors`),
             cell("Period", el("span", {}, clockNode(from), " to ", clockNode(to))),
             cell("Energy", energyText({ kwh: sum("kwh"), exported_kwh: sum("exported_kwh") })),
             cell("Imported", clockNode(item.imported_at)),
-            el("td", {}, el("div", { class: "import-actions" },
-                item.state === "undoing" ? null : button("Replace", () => onReplace(item)),
-                button("Undo", (event) => undo(item, event.currentTarget)))));
+            el(
+                "td",
+                {},
+                el(
+                    "div",
+                    { class: "import-actions" },
+                    item.state === "undoing" ? null : button("Replace", () => onReplace(item)),
+                    button("Undo", (event) => undo(item, event.currentTarget)),
+                ),
+            ),
+        );
     }
 
     const polling = poll("Imports", RENEW_MS, async () => {

@@ -31,28 +31,50 @@ function dayTable(floor) {
     const rows = floor.days.map((day) => {
         const bar = el("div", { class: "import-bar" });
         bar.style.width = `${highest > 0 ? 100 * (day.kwh ?? 0) / highest : 0}%`;
-        return el("tr", {},
-            el("td", {}, day.date), el("td", { class: "n" }, fixed(day.kwh, 2)),
-            hasExport ? el("td", { class: "n" }, fixed(day.exported_kwh, 2)) : null, el("td", {}, bar));
+        return el(
+            "tr",
+            {},
+            el("td", {}, day.date),
+            el("td", { class: "n" }, fixed(day.kwh, 2)),
+            hasExport ? el("td", { class: "n" }, fixed(day.exported_kwh, 2)) : null,
+            el("td", {}, bar),
+        );
     });
-    const head = el("tr", {},
-        el("th", {}, "Day"), el("th", { class: "n" }, "kWh"),
-        hasExport ? el("th", { class: "n" }, "Exported") : null, el("th", {}));
-    return el("div", { class: "import-days", tabindex: 0, role: "group", "aria-label": `Days of floor ${floor.floor}` },
-        el("table", {}, el("thead", {}, head), el("tbody", {}, ...rows)));
+    const head = el(
+        "tr",
+        {},
+        el("th", {}, "Day"),
+        el("th", { class: "n" }, "kWh"),
+        hasExport ? el("th", { class: "n" }, "Exported") : null,
+        el("th", {}),
+    );
+    return el(
+        "div",
+        { class: "import-days", tabindex: 0, role: "group", "aria-label": `Days of floor ${floor.floor}` },
+        el("table", {}, el("thead", {}, head), el("tbody", {}, ...rows)),
+    );
 }
 
 function choiceButtons(choices, choose) {
-    return el("div", { class: "import-choices" }, ...choices.map((choice) =>
-        el("button", { type: "button", on: { click: () => choose(choice) } },
-            [choice.value === "true" ? choice.option : choice.value, choice.meaning].filter(Boolean).join(": "))));
+    return el(
+        "div",
+        { class: "import-choices" },
+        ...choices.map((choice) =>
+            el(
+                "button",
+                { type: "button", on: { click: () => choose(choice) } },
+                [choice.value === "true" ? choice.option : choice.value, choice.meaning].filter(Boolean).join(": "),
+            )
+        ),
+    );
 }
 
 /** The nodes that show the response of `POST /imports/preview`. Each unused column gets a button, which calls `choose`. */
 export function previewNodes(summary, choose) {
     const further = summary.floors.length - FLOORS_MAX;
     return [
-        el("h3", {}, "How the file was read"), bullets(summary.understood),
+        el("h3", {}, "How the file was read"),
+        bullets(summary.understood),
         summary.warnings.length > 0 ? note("warn", bullets(summary.warnings)) : null,
         summary.unused?.length > 0
             ? note("", el("p", {}, "Take the consumption from another column:"), choiceButtons(summary.unused, choose))
@@ -68,7 +90,9 @@ export function previewNodes(summary, choose) {
 /** The node that shows a failed request. An ambiguous file gets a button for each way to read it, which calls `choose`. */
 export function refusalNode(problem, choose) {
     const choices = problem.document?.choices ?? [];
-    return note(choices.length > 0 ? "warn" : "bad",
+    return note(
+        choices.length > 0 ? "warn" : "bad",
         el("p", {}, sentence(problem.message)),
-        choices.length > 0 ? choiceButtons(choices, choose) : null);
+        choices.length > 0 ? choiceButtons(choices, choose) : null,
+    );
 }

@@ -11,13 +11,22 @@ const FILE_MIB_MAX = 64;
 
 /** The options that are worked out from the file unless they are given: name, label and an example. */
 const OPTIONS = [
-    ["time", "Time column", "Date+Time"], ["energy", "Register column", "Total:Wh"],
-    ["usage", "Energy per interval", "Usage:kWh"], ["mean-power", "Mean power per interval", "Demand:kW"],
-    ["power", "Power column", "P:W"], ["export", "Export column", ""], ["current", "Current column", ""],
-    ["voltage", "Voltage column", ""], ["nominal-voltage", "Nominal voltage", "230"],
-    ["floor-column", "Floor column", ""], ["unit", "Unit", "kWh"], ["every", "Interval length", "15m"],
-    ["stamps", "Times mark the", "start or end"], ["decimal", "Decimal mark", "point or comma"],
-    ["select", "Only the rows of", ""], ["sheet", "Sheet", ""],
+    ["time", "Time column", "Date+Time"],
+    ["energy", "Register column", "Total:Wh"],
+    ["usage", "Energy per interval", "Usage:kWh"],
+    ["mean-power", "Mean power per interval", "Demand:kW"],
+    ["power", "Power column", "P:W"],
+    ["export", "Export column", ""],
+    ["current", "Current column", ""],
+    ["voltage", "Voltage column", ""],
+    ["nominal-voltage", "Nominal voltage", "230"],
+    ["floor-column", "Floor column", ""],
+    ["unit", "Unit", "kWh"],
+    ["every", "Interval length", "15m"],
+    ["stamps", "Times mark the", "start or end"],
+    ["decimal", "Decimal mark", "point or comma"],
+    ["select", "Only the rows of", ""],
+    ["sheet", "Sheet", ""],
     ["member", "File in the archive", ""],
 ];
 
@@ -49,17 +58,33 @@ export function mount(element) {
 
     const chooser = el("input", { type: "file", class: "visually-hidden" });
     const prompt = el("strong");
-    const drop = el("label", { class: "import-drop" }, chooser, prompt,
-        el("span", { class: "muted" }, `CSV, Excel, JSON Lines, NEM12, Green Button or ZIP, up to ${FILE_MIB_MAX} MiB`));
+    const drop = el(
+        "label",
+        { class: "import-drop" },
+        chooser,
+        prompt,
+        el("span", { class: "muted" }, `CSV, Excel, JSON Lines, NEM12, Green Button or ZIP, up to ${FILE_MIB_MAX} MiB`),
+    );
     const zones = el("datalist", { id: "import-zones" }, ...Intl.supportedValuesOf("timeZone").map((value) => el("option", { value })));
-    const form = el("form", {},
-        el("div", { class: "import-fields" },
+    const form = el(
+        "form",
+        {},
+        el(
+            "div",
+            { class: "import-fields" },
             field("Floor", { name: "floor", type: "number", min: 0, step: 1 }),
-            field("Time zone of the file", { name: "time-zone", list: zones.id }), zones),
+            field("Time zone of the file", { name: "time-zone", list: zones.id }),
+            zones,
+        ),
         checkbox("override", "Replace the consumption that the floor has for this time, also that of live readings"),
-        el("details", {}, el("summary", {}, "Columns and other options"),
+        el(
+            "details",
+            {},
+            el("summary", {}, "Columns and other options"),
             checkbox("net-phases", "Offset import against export, for a meter that counts each phase apart"),
-            el("div", { class: "import-fields" }, ...OPTIONS.map(([name, label, placeholder]) => field(label, { name, placeholder })))));
+            el("div", { class: "import-fields" }, ...OPTIONS.map(([name, label, placeholder]) => field(label, { name, placeholder }))),
+        ),
+    );
     const result = el("div", { class: "import-preview", "aria-live": "polite" });
     const submit = el("button", { type: "button", class: "primary", on: { click: store } });
     const cancel = el("button", { type: "button", on: { click: () => reset() } }, "Cancel");
@@ -98,7 +123,7 @@ export function mount(element) {
     }
 
     function decide({ option, value }) {
-        if (CONSUMPTION.includes(option)) for (const name of CONSUMPTION) form.elements[name].value = "";
+        if (CONSUMPTION.includes(option)) { for (const name of CONSUMPTION) form.elements[name].value = ""; }
         if (option === "mean-power") form.elements.power.value = "";
         if (form.elements[option]) form.elements[option].value = value;
         else decisions.set(option, value);
@@ -142,7 +167,10 @@ export function mount(element) {
                 ? `Nothing has changed: the same readings were imported from ${item.name}. `
                 : `Imported ${number(item.readings)} readings from ${item.name}. `;
             const { floor } = item.floors[0];
-            reset(note("good", el("p", {}, text, floorLink(floor, `Show floor ${floor}`))), ...item.warnings.map((warning) => note("warn", warning)));
+            reset(
+                note("good", el("p", {}, text, floorLink(floor, `Show floor ${floor}`))),
+                ...item.warnings.map((warning) => note("warn", warning)),
+            );
             announceChange(item);
         } catch (problem) {
             isImporting = false;

@@ -12,26 +12,41 @@ const orders = { "": "as the file shows", "day-first": "day first", "month-first
 export function mount(element) {
     const select = (options) => el("select", {}, ...Object.entries(options).map(([value, text]) => el("option", { value }, text)));
     const [file, column] = [el("input", { type: "file", required: true }), el("input", { placeholder: "found by its name" })];
-    const [area, zone] = [el("input", { placeholder: "if rows have several" }), el("input", { placeholder: "as the file says, or the building's" })];
+    const [area, zone] = [
+        el("input", { placeholder: "if rows have several" }),
+        el("input", { placeholder: "as the file says, or the building's" }),
+    ];
     const [unit, order] = [select(units), select(orders)];
     const [message, run] = statusLine();
     const list = el("ul", { class: "history" });
     const fields = el(
-        "fieldset", {}, labelled("CSV, Excel or JSON with a price for each hour or quarter of an hour", file),
+        "fieldset",
+        {},
+        labelled("CSV, Excel or JSON with a price for each hour or quarter of an hour", file),
         el("div", { class: "fields" }, labelled("Column", column), labelled("Unit", unit), labelled("Dates", order)),
         el("div", { class: "fields" }, labelled("Area", area), labelled("Time zone", zone)),
-        el("div", { class: "actions" }, message, el("button", { type: "submit", class: "primary" }, "Add the prices")));
+        el("div", { class: "actions" }, message, el("button", { type: "submit", class: "primary" }, "Add the prices")),
+    );
 
     function show({ spans, notes }) {
         const lines = spans.map((span) => `${rangeName(span)}: ${number(span.mean_price, 4)} per kWh on average`);
-        list.replaceChildren(...(lines.length > 0 ? lines : ["There are no prices. Only a dynamic tariff needs them."]).map((line) => el("li", {}, line)));
+        list.replaceChildren(
+            ...(lines.length > 0 ? lines : ["There are no prices. Only a dynamic tariff needs them."]).map((line) => el("li", {}, line)),
+        );
         return notes.join(" ");
     }
 
     async function upload() {
-        const given = [["column", column.value], ["area", area.value], ["time-zone", zone.value], ["unit", unit.value], [order.value, "true"]];
+        const given = [["column", column.value], ["area", area.value], ["time-zone", zone.value], ["unit", unit.value], [
+            order.value,
+            "true",
+        ]];
         const query = new URLSearchParams(given.filter((pair) => pair.every(Boolean)));
-        const response = await send(`/admin/prices?${query}`, { method: "PUT", headers: { "Content-Type": "application/octet-stream" }, body: file.files[0] });
+        const response = await send(`/admin/prices?${query}`, {
+            method: "PUT",
+            headers: { "Content-Type": "application/octet-stream" },
+            body: file.files[0],
+        });
         document.dispatchEvent(new CustomEvent("energy-data-changed", { detail: {} }));
         return show(await response.json());
     }

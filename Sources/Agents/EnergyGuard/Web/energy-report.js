@@ -36,7 +36,9 @@ export class MonthlyReport {
             const month = chosen("month") ?? (ended ?? months[0]).slice(0, 7);
             const report = await getBuilding("/report", { ...selectedPart(), from: `${month}-01`, by: "day" });
             if (address !== location.search) return;
-            byId("report-month").replaceChildren(...months.map((first) => el("option", { value: first.slice(0, 7) }, dateName(first, "month"))));
+            byId("report-month").replaceChildren(
+                ...months.map((first) => el("option", { value: first.slice(0, 7) }, dateName(first, "month"))),
+            );
             byId("report-month").value = month;
             this.#render(outline, report);
             resolved("monthly report");
@@ -59,7 +61,12 @@ export class MonthlyReport {
             el("section", {}, el("h2", {}, "Meters"), ...meterTable(report, nodeName)),
             el("section", { hidden: !report.currency }, el("h2", {}, "Cost"), costTable(report)),
             el("section", {}, el("h2", {}, "Wasted energy"), el("div", { id: "report-waste" })),
-            el("p", { class: "footnote" }, `The previous period is ${rangeName(report.previous)}. Times are in ${report.time_zone}. Created ${timeName(outline.now)}.`));
+            el(
+                "p",
+                { class: "footnote" },
+                `The previous period is ${rangeName(report.previous)}. Times are in ${report.time_zone}. Created ${timeName(outline.now)}.`,
+            ),
+        );
         this.#bars = this.#Chart && new EnergyBars(this.#Chart, chart);
         this.#bars?.show(report);
         showWaste(byId("report-waste"), report, selectedPart());
@@ -70,6 +77,8 @@ export class MonthlyReport {
 /** The first days of the months with data, newest first; without any, that of the present month. */
 function monthsOf({ days, today }) {
     const months = [];
-    for (let first = monthStart(days?.first ?? today); first <= (days?.last ?? today); first = rangeAround(first, "month").to) months.unshift(first);
+    for (let first = monthStart(days?.first ?? today); first <= (days?.last ?? today); first = rangeAround(first, "month").to) {
+        months.unshift(first);
+    }
     return months;
 }

@@ -36,10 +36,15 @@ class TreeForm {
     constructor(tree, nodes) {
         const idOf = ({ floor, group }) => floor ?? group;
         const entries = new Map(tree.nodes.map((entry) => [idOf(entry), entry]));
-        const rows = new Map(nodes.filter((node) => idOf(node) !== undefined).map((node) => [idOf(node), {
-            floor: node.floor, name: node.name ?? "", storedName: node.name ?? "", isReversed: entries.get(idOf(node))?.reversed ?? false,
-            depth: node.depth - (tree.main === undefined ? 1 : 0),
-        }]));
+        const rows = new Map(
+            nodes.filter((node) => idOf(node) !== undefined).map((node) => [idOf(node), {
+                floor: node.floor,
+                name: node.name ?? "",
+                storedName: node.name ?? "",
+                isReversed: entries.get(idOf(node))?.reversed ?? false,
+                depth: node.depth - (tree.main === undefined ? 1 : 0),
+            }]),
+        );
         for (const [id, row] of rows) row.parent = entries.get(id)?.parent === tree.main ? null : rows.get(entries.get(id)?.parent) ?? null;
         this.#rows = [...rows.values()];
         this.#main = rows.get(tree.main) ?? null;
@@ -51,14 +56,22 @@ class TreeForm {
         main.name = "main";
         const head = el("tr", {}, ...["Number", "Name", "Is under", ""].map((text) => el("th", { scope: "col" }, text)));
         this.content = [
-            el("p", { class: "muted" }, "Put each sub-meter under the meter that feeds it, so that its energy is not counted twice. A group adds up meters that have no common meter. Mark a meter as reversed if it counts generated energy as consumption."),
+            el(
+                "p",
+                { class: "muted" },
+                "Put each sub-meter under the meter that feeds it, so that its energy is not counted twice. A group adds up meters that have no common meter. Mark a meter as reversed if it counts generated energy as consumption.",
+            ),
             el("div", { class: "fields" }, labelled("Name of the building or site", this.#name), labelled("Main meter", main)),
             el("table", { class: "tree" }, el("thead", {}, head), this.#body),
-            el("p", {}, action("Add a group", () => {
-                this.#rows.push({ name: "", depth: 0, parent: null });
-                this.#renderRows();
-                this.#body.lastChild.querySelector("input").focus();
-            })),
+            el(
+                "p",
+                {},
+                action("Add a group", () => {
+                    this.#rows.push({ name: "", depth: 0, parent: null });
+                    this.#renderRows();
+                    this.#body.lastChild.querySelector("input").focus();
+                }),
+            ),
         ];
         this.#renderRows();
     }
@@ -72,7 +85,8 @@ class TreeForm {
             main: this.#main?.floor,
             nodes: this.#sent.map((row) => ({
                 [row.floor === undefined ? "group" : "floor"]: idOf(row),
-                parent: parentOf(row) ? idOf(row.parent) : undefined, reversed: row.isReversed || undefined,
+                parent: parentOf(row) ? idOf(row.parent) : undefined,
+                reversed: row.isReversed || undefined,
             })),
         };
     }
@@ -92,17 +106,33 @@ class TreeForm {
         this.#body.replaceChildren(...this.#rows.map((row) => {
             const isGroup = row.floor === undefined;
             const name = el("input", {
-                value: row.name, maxlength: "60", required: isGroup, placeholder: isGroup ? "Name of the group" : `Floor ${row.floor}`,
-                "aria-label": `Name of ${title(row)}`, on: { input: () => row.name = name.value },
+                value: row.name,
+                maxlength: "60",
+                required: isGroup,
+                placeholder: isGroup ? "Name of the group" : `Floor ${row.floor}`,
+                "aria-label": `Name of ${title(row)}`,
+                on: { input: () => row.name = name.value },
             });
             const parent = row === this.#main ? el("span", { class: "chip info" }, "main meter") : this.#choice(
-                `${title(row)} is under`, this.#main ? "The main meter" : "The building", row.parent,
-                (other) => other !== row && other !== this.#main, (other) => row.parent = other);
-            const reversed = el("input", { type: "checkbox", checked: row.isReversed, on: { change: () => row.isReversed = reversed.checked } });
+                `${title(row)} is under`,
+                this.#main ? "The main meter" : "The building",
+                row.parent,
+                (other) => other !== row && other !== this.#main,
+                (other) => row.parent = other,
+            );
+            const reversed = el("input", {
+                type: "checkbox",
+                checked: row.isReversed,
+                on: { change: () => row.isReversed = reversed.checked },
+            });
             return el(
-                "tr", { data: { meter: row.floor ?? "" } }, el("td", { class: "muted" }, isGroup ? "group" : String(row.floor)),
-                el("td", { style: `--depth: ${row.depth}` }, name), el("td", {}, parent),
-                el("td", {}, isGroup ? action("Remove", () => this.#remove(row), "link") : el("label", {}, reversed, " reversed")));
+                "tr",
+                { data: { meter: row.floor ?? "" } },
+                el("td", { class: "muted" }, isGroup ? "group" : String(row.floor)),
+                el("td", { style: `--depth: ${row.depth}` }, name),
+                el("td", {}, parent),
+                el("td", {}, isGroup ? action("Remove", () => this.#remove(row), "link") : el("label", {}, reversed, " reversed")),
+            );
         }));
     }
 
@@ -123,7 +153,9 @@ class TreeForm {
         offer(initial ? [initial] : []);
         for (const type of ["focus", "pointerenter"]) {
             select.addEventListener(type, () => {
-                if (type === "focus" || document.activeElement !== select) offer(this.#rows.filter((row) => row === selected || isOffered(row)));
+                if (type === "focus" || document.activeElement !== select) {
+                    offer(this.#rows.filter((row) => row === selected || isOffered(row)));
+                }
             });
         }
         select.addEventListener("change", () => {

@@ -39,11 +39,15 @@ function wasteTable({ count, items, unexamined }, { nodes, currency }) {
         const details = el("small", {}, `${time} · ${amount(waste.kw, "kW")} instead of ${amount(waste.usual_kw, "kW")}`);
         const figures = [amount(waste.kwh, "kWh"), ...(currency ? [money(waste.cost, currency)] : [])];
         return el(
-            "tr", {}, el("th", { scope: "row" }, `${meter}: ${kinds[waste.kind]}`, details),
-            ...figures.map((figure) => el("td", { class: "n" }, figure)));
+            "tr",
+            {},
+            el("th", { scope: "row" }, `${meter}: ${kinds[waste.kind]}`, details),
+            ...figures.map((figure) => el("td", { class: "n" }, figure)),
+        );
     });
     const notes = [
-        count > SHOWN_MAX && `These are the ${SHOWN_MAX} largest of ${count} findings. Choose a meter or a shorter range to see the others.`,
+        count > SHOWN_MAX &&
+        `These are the ${SHOWN_MAX} largest of ${count} findings. Choose a meter or a shorter range to see the others.`,
         new Set(items.map(({ floor }) => floor)).size > 1 && "A meter and its sub-meter may show the same waste.",
         unexamined.length > 0 && `${unexamined.length} of the meters were not examined. Choose one to see its findings.`,
     ];
