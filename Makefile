@@ -92,12 +92,11 @@ ifeq ($(filter release shipped,$(PROGRAM)),)
   $(error PROGRAM=$(PROGRAM) must be release or shipped)
 endif
 BINARY := $(if $(filter shipped,$(PROGRAM)),$(SHIPPED),$(RELEASE))
-TEST_RELEASE := STORMO_BINARY=$(CURDIR)/$(BINARY) Tests/run $(RELEASE)PackageTests.xctest --testing-library swift-testing --no-parallel
-RUN_LANES = STORMO_BINARY=$(CURDIR)/$(BINARY) Tests/run-lanes --lanes $(LANES) $(RELEASE)PackageTests.xctest
+RUN_PROCESSES = STORMO_BINARY=$(CURDIR)/$(BINARY) Tests/run processes --lanes $(LANES) $(RELEASE)PackageTests.xctest
 # Suites without connections, processes and waiting.
 DECISIONS := WireTests QueueCoreTests SpecTests MembershipTests NodeCoreTests SimulationTests SampleDataTests TidyTests
 # run-tests FILTERS: runs the tests whose names begin with one of the filters, if there is one.
-run-tests = $(if $(1),@Tests/run Tests/run-shards .build/$(CONFIGURATION)/stormoPackageTests.xctest '$(subst $() ,|,$(strip $(1)))' \
+run-tests = $(if $(1),@Tests/run modules .build/$(CONFIGURATION)/stormoPackageTests.xctest '$(subst $() ,|,$(strip $(1)))' \
   --skip $(LONG_SUITES) --computing $(DECISIONS) $(if $(filter ProcessTests%,$(1)),--lanes 1))
 
 # This build keeps the checks of exclusive access, and can break rules.
@@ -105,14 +104,11 @@ SIMULATOR := $(WITH_JEMALLOC) .build/mutants/release/stormo-sim
 MUTANTS := $(SIMULATOR) mutants
 RECORDED := Tests/Simulation/SimulationTests/Fixtures/mutants.csv
 
-# Suites that start whole clusters, break them, and open pages. `make test-slow` runs those that Tests/suites calls slow, and
-# `make test-long` the others.
-PROCESSES := '^ProcessTests\.'
-SLOW := $(shell awk '$$2 == "slow" { print $$1 }' Tests/suites | paste -sd '|')
-# The suites of `make test-processes`, as a regular expression.
-SUITES ?= $(PROCESSES)
-# With 1, `make test-long` runs every suite alone.
-LANES ?= 2
+# Process suites start whole clusters, break them, and open pages. `make test-processes` runs those of these tiers whose names match
+# the regular expression SUITES, LANES at a time. Tests/Support/Runner/suites.py has the tiers.
+TIERS ?= usual slow
+SUITES ?= .
+LANES ?= 4
 
 SWIFT_MIN := 6.2
 PACKAGES := liblz4-dev libsqlite3-dev libssl-dev libjemalloc-dev libmosquitto-dev libjs-leaflet libjs-chart.js tzdata ca-certificates
@@ -133,7 +129,7 @@ help:
 	@echo "make test    build and run the tests that need one process; OPTIMISED=1 adds those of Tests/long-suites"
 	@echo "make test-long  test mutants, and real clusters, faults and pages with the release build; STORMO_LONG=1 adds many more rounds"
 	@echo "make test-slow  the slowest of such tests, which test-long leaves out; make test-processes runs both"
-	@echo "make test-all  run the linters, every test, and the rolling upgrade from the last release"
+	@echo "make test-all  run the linters, every test, and the rolling upgrade from the last release; list all failures at the end"
 	@echo "make stress SUITES=NAME  repeat process suites TIMES times beside a CPU load"
 	@echo "make soak    run all features together under random faults; ARGS='--seed 1 --seconds 600'"
 	@echo "make test-tools  install the browser, servers and HTTP clients that test-long uses"
@@ -148,7 +144,7 @@ help:
 	@echo "make bench-peers ARGS=--large  compare the stores with ten million keys and with values of 64 KiB, in about an hour"
 	@echo "make measure how long clients wait when nodes are killed (REPETITIONS times each) or added to MEASURE_KEYS keys"
 	@echo "make lint    lint the Swift, Python, shell, JavaScript and TypeScript files added since the first release"
-	@echo "make verify  check format and rules; writes nothing"
+	@echo "make verify  run make lint, and check the generated code and the project's rules"
 	@echo "make fix     renew what follows from the table of messages and the settings, format the sources"
 
 up:
@@ -246,11 +242,14 @@ tests: test-packages release
 debug-tests: test-packages cxx-headers $(if $(filter ProcessTests,$(ONLY)),debug)
 	@$(DEBUG_TESTS) $(BUILD_DEBUG) --product stormoPackageTests
 
-test-all: lint test-tools
-	$(MAKE) test OPTIMISED=1
-	$(MAKE) sim-mutants-recorded
-	$(MAKE) test-processes PROGRAM=shipped
-	$(MAKE) test-upgrade PROGRAM=shipped
+# A failed step does not end the run.
+test-all: test-tools
+	@failed=(); \
+	for step in lint "test OPTIMISED=1" sim-mutants-recorded "test-processes PROGRAM=shipped" "test-upgrade PROGRAM=shipped"; do \
+	  $(MAKE) $$step 2>&1 | tee .build/step.log; \
+	  [ "$${PIPESTATUS[0]}" = 0 ] || failed+=("make $$step" "$$(sed -n '/^What failed:/,$$s/^/  /p' .build/step.log)"); \
+	done; \
+	[ "$${#failed[@]}" = 0 ] || { printf '%s\n' '' 'These steps failed:' "$${failed[@]}" >&2; exit 1; }
 
 # Upgrades a cluster under load from an earlier version to the present one: the program EARLIER, or the release build of FROM.
 test-upgrade: tests $(PROGRAM)
@@ -260,23 +259,23 @@ ifeq ($(EARLIER),)
 	$(MAKE) test-upgrade EARLIER=$(CURDIR)/.build-earlier/$(RELEASE)
 	git worktree remove --force .build-earlier
 else
-	STORMO_EARLIER_BINARY=$(EARLIER) $(TEST_RELEASE) --filter '^ProcessTests\..*UpgradeTests'
+	STORMO_EARLIER_BINARY=$(abspath $(EARLIER)) $(RUN_PROCESSES) . --tiers upgrade
 endif
 
 test-long: sim-mutants-recorded
 	$(MAKE) test OPTIMISED=1
-	$(MAKE) test-processes SUITES="'^(?!.*[./]($(SLOW))/)ProcessTests\.'"
+	$(MAKE) test-processes TIERS=usual
 
 test-slow:
-	$(MAKE) test-processes SUITES="'^ProcessTests\..*[./]($(SLOW))/'"
+	$(MAKE) test-processes TIERS=slow
 
 # These start the program that users run: the release build. The first build of the outside package can take longer than a test may.
 test-processes: tests $(PROGRAM)
-	! grep -Pq $(SUITES) <<< ProcessTests.ProcessTests/SwiftPackageTests/ || Tests/Process/SwiftClient/build.py
-	$(RUN_LANES) $(SUITES)
+	$(if $(filter slow,$(TIERS)),! grep -Pq '$(SUITES)' <<< SwiftPackageTests || Tests/Process/SwiftClient/build.py)
+	$(RUN_PROCESSES) '$(SUITES)' --tiers $(TIERS)
 
 stress: tests $(PROGRAM)
-	$(RUN_LANES) $(SUITES) --times $(TIMES) --load
+	$(RUN_PROCESSES) '$(SUITES)' --tiers $(TIERS) --times $(TIMES) --load
 
 soak: $(PROGRAM) http-clients
 	@.ci/packages haproxy iproute2 nftables
@@ -353,15 +352,15 @@ bench-peers: $(PROGRAM) http-clients
 	$(if $(ARGS),,Tests/Benchmarks/real-disks.py $(BINARY) --update)
 
 measure: tests $(PROGRAM)
-	STORMO_MEASURE=$(REPETITIONS) STORMO_MEASURE_KEYS=$(MEASURE_KEYS) $(TEST_RELEASE) --filter Measurements
+	STORMO_MEASURE=$(REPETITIONS) STORMO_MEASURE_KEYS=$(MEASURE_KEYS) STORMO_BINARY=$(CURDIR)/$(BINARY) \
+	  $(RELEASE)PackageTests.xctest --testing-library swift-testing --no-parallel --filter Measurements
 
 lint: swift
 	@.ci/lint
 
 verify: ONLY := TidyTests
-verify: debug-tests
+verify: lint debug-tests
 	python3 proto-spec/generate.py --check
-	swift format lint --strict --parallel --recursive Package.swift Sources Tests
 	$(DEBUG)PackageTests.xctest --testing-library swift-testing --filter TidyTests
 
 fix: packages

@@ -59,7 +59,7 @@ extension ProcessTests {
 
         /// Its base has the keys k/0 to k/49, and two layers change them. Retention has taken two of its file's ten records.
         @Test func `a stored backup of format 2 restores wholly and in part`() async throws {
-            let backup = "\(InstalledHosts.sources)/Tests/Process/Released/backup-2"
+            let backup = "\(Project.root)/Tests/Process/Released/backup-2"
             try await TestCluster.with(nodes: 1) { cluster, client in
                 try await cluster.waitUntilReady(client)
                 for selection in [

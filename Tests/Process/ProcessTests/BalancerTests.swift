@@ -20,7 +20,7 @@ extension ProcessTests {
             StormoProcess, HTTPCaller
         ) {
             let port = try FreePorts.take(1)[0]
-            let shipped = try Files.read("\(InstalledHosts.sources)/deploy/haproxy/haproxy.cfg", bytesMax: 1 << 20)
+            let shipped = try Files.read("\(Project.root)/deploy/haproxy/haproxy.cfg", bytesMax: 1 << 20)
             let text =
                 isShipped
                 ? String(decoding: shipped, as: UTF8.self) : try Balancer(environment: [:]).configuration(ports: [port])

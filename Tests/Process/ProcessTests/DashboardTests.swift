@@ -6,7 +6,6 @@ import Testing
 extension ProcessTests {
     /// The pages of `stormo up` in a browser.
     @Suite struct DashboardTests {
-        private static let project = URL(filePath: #filePath).appending(path: "../../../..").standardized.path
         static let hasBrowser = ["chromium", "chromium-browser", "google-chrome"].contains {
             FileManager.default.isExecutableFile(atPath: "/usr/bin/\($0)")
         }
@@ -16,8 +15,8 @@ extension ProcessTests {
             let directory = try TestDirectory()
             let port = try FreePorts.take(1)[0]
             let replay = [
-                "STORMO_FLEET_REPLAY": "\(Self.project)/deploy/sample-data/orders.csv",
-                "STORMO_ENERGY_REPLAY": "\(Self.project)/deploy/sample-data/meter.csv",
+                "STORMO_FLEET_REPLAY": "\(Project.root)/deploy/sample-data/orders.csv",
+                "STORMO_ENERGY_REPLAY": "\(Project.root)/deploy/sample-data/meter.csv",
             ]
             let up = try StormoProcess(
                 "up", ["up", "--data", directory.newPath("data"), "--http", "\(port)", "--speed", "60"],
@@ -26,7 +25,7 @@ extension ProcessTests {
                 try await HTTPCaller(port: port).call("GET", "/ready").status == 200
             }
             try await runCommand(
-                ["/usr/bin/python3", "\(Self.project)/Tests/Process/BrowserTests/dashboards.py", "http://127.0.0.1:\(port)"],
+                ["/usr/bin/python3", "\(Project.root)/Tests/Process/BrowserTests/dashboards.py", "http://127.0.0.1:\(port)"],
                 in: directory, within: 150)
             up.signal(SIGINT)
             #expect(try await up.waitForExit() == .code(0), "\(up.logTail())")
@@ -93,7 +92,7 @@ extension ProcessTests {
             defer { for process in processes { process.signal(SIGKILL) } }
             let arguments = ["http://127.0.0.1:\(port)", String(try #require(try password()))]
             try await runCommand(
-                ["/usr/bin/python3", "\(Self.project)/Tests/Process/BrowserTests/\(script)"] + arguments, in: directory,
+                ["/usr/bin/python3", "\(Project.root)/Tests/Process/BrowserTests/\(script)"] + arguments, in: directory,
                 within: 150)
             up.signal(SIGINT)
             #expect(try await up.waitForExit() == .code(0), "\(up.logTail())")

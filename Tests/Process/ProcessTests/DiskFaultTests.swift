@@ -119,39 +119,6 @@ extension ProcessTests {
     }
 }
 
-/// A file that takes all the room that is left.
-private struct Ballast {
-    private let path: String
-
-    init(_ path: String) throws {
-        self.path = path
-        try grow()
-    }
-
-    /// Takes what has become free, and returns its size in bytes.
-    @discardableResult
-    func grow() throws -> Int {
-        let file = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o600)
-        guard file >= 0 else { throw WaitedInVain(description: "\(path): \(Files.text(ofError: errno))") }
-        defer { close(file) }
-        let before = lseek(file, 0, SEEK_END)
-        // Large pieces first, then what is left of a page.
-        for bytes in [1 << 20, 4_096] {
-            let piece = [UInt8](repeating: 0xB5, count: bytes)
-            // What is left may take a part of the last piece; the one after it fails.
-            while Glibc.write(file, piece, bytes) > 0 {}
-            guard errno == ENOSPC else {
-                throw WaitedInVain(description: "\(path): \(Files.text(ofError: errno)), expected a full disk")
-            }
-        }
-        return lseek(file, 0, SEEK_END) - before
-    }
-
-    func remove() throws {
-        guard unlink(path) == 0 else { throw WaitedInVain(description: "\(path): \(Files.text(ofError: errno))") }
-    }
-}
-
 /// Values that need room, each under a key of its own.
 private final class Filler {
     private let client: StormoClient

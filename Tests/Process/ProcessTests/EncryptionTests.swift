@@ -143,7 +143,7 @@ extension ProcessTests {
                 let gateway = try cluster.startGateway(place)
                 _ = try await cluster.shell("cat \(tls)/stormo.crt \(tls)/stormo.key > \(tls)/stormo.pem")
                 let port = try FreePorts.take(1)[0]
-                let shipped = try CertificateFile.text("\(InstalledHosts.sources)/deploy/haproxy/haproxy.cfg")
+                let shipped = try CertificateFile.text("\(Project.root)/deploy/haproxy/haproxy.cfg")
                 try #require(shipped.matches(of: /\n *bind\s/).count == 1)
                 let configuration = shipped.replacing(/bind :\d+/, with: "bind 127.0.0.1:\(port)")
                     .replacing(/(server \S+) \S+:8080/) { "\($0.1) 127.0.0.1:\(place.port)" }

@@ -49,9 +49,7 @@ extension ProcessTests {
                     """
                 let placed = try await http.call("POST", "/deliveries", order)
                 let id = try #require(placed.json["id"].text)
-                var folder = URL(filePath: #filePath)
-                for _ in 0..<4 { folder.deleteLastPathComponent() }
-                let example = folder.appending(path: "deploy/examples/vehicle.py").path()
+                let example = "\(Project.root)/deploy/examples/vehicle.py"
                 let output = try await runCommand(
                     [
                         "/usr/bin/env", "python3", example, "http://127.0.0.1:\(port)", "own-1", "--speed", "300",

@@ -123,23 +123,31 @@ extension ProcessTests {
                 let gateway = try cluster.startGateway(place)
                 try await cluster.waitUntilReady(gateway, at: place)
                 _ = try await client.topic("jobs", creating: TopicConfiguration(partitions: 3))
-                let rounds = ["first", "second", "third"]
-                for name in rounds { try await client.createQueue(name, QueueConfiguration(topic: "jobs")) }
+                try await client.createQueue("work", QueueConfiguration(topic: "jobs"))
                 let record = Record(key: nil, value: Self.value, timestampMs: 1)
                 var published: Set<RecordPosition> = []
                 try await fill(cluster) { published.formUnion(try await client.publish("jobs", [record])) }
-                var keys = 0
-                // A round's writes can cause a flush that frees a node. Every round must pass, and one must end on full disks.
-                for name in rounds {
-                    try await fill(cluster) {
-                        keys += 1
-                        try await client.put(Key("new/\(keys)"), record.value)
-                    }
-                    try await readBacklog(published, as: name, cluster, client)
-                    try await useLocks(named: name, client, cluster, gatewayAt: place)
-                    if try await fullCount(cluster, client) >= 2 { return }
-                }
-                Issue.record("a majority of the disks was not full at the end of any round")
+                try await keepDisksFull(cluster, client)
+                try await fill(cluster) { try await client.put(Key("new"), record.value) }
+                try await readBacklog(published, as: "work", cluster, client)
+                #expect(try await fullCount(cluster, client) == 3)
+                try await useLocks(named: "work", client, cluster, gatewayAt: place)
+                #expect(try await fullCount(cluster, client) == 3)
+            }
+        }
+
+        /// A flush returns the space of its journal, which could make a node writable. The nodes therefore flush first, and a
+        /// ballast takes that space. It spares three quarters of what a node keeps free for deletions and coordination.
+        private func keepDisksFull(_ cluster: TestCluster, _ client: StormoClient) async throws {
+            let ballasts = try (0..<3).map {
+                try Ballast(
+                    "/proc/\(cluster[$0].pid)/root/mnt/n\($0 + 1)/ballast", sparing: Self.diskBytes / 16 * 3 / 4)
+            }
+            try await eventually("all disks are full, and a compaction frees nothing", within: 90, cluster.running) {
+                let compacted = try await cluster.command("node compact", within: 60)
+                let freedBytes = try ballasts.reduce(0) { try $0 + $1.grow() }
+                let full = try await fullCount(cluster, client)
+                return compacted.code == 0 && freedBytes == 0 && full == 3
             }
         }
 

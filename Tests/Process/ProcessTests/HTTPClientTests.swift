@@ -7,9 +7,6 @@ import Testing
 extension ProcessTests {
     /// Programs that know of a gateway what it says of itself, and those that mean it no good.
     @Suite(.serialized) struct HTTPClientTests {
-        private static let project = URL(filePath: #filePath).appending(path: "../../../..").standardized.path
-        private static let python = "\(project)/.build/python/bin"
-        private static let hasPython = FileManager.default.isExecutableFile(atPath: "\(python)/schemathesis")
         private static let token = "a-token-of-these-tests"
 
         /// A gateway with users in front of three nodes; `body` gets its address.
@@ -40,27 +37,27 @@ extension ProcessTests {
             }
         }
 
-        @Test(.enabled(if: hasPython, "no schemathesis: run `make http-clients`"))
+        @Test(.enabled(if: Project.hasTools, "no schemathesis: run `make http-clients`"))
         func `schemathesis finds nothing that differs from the description`() async throws {
             try await withGateway { address, directory in
                 try await runCommand(
                     [
-                        "/usr/bin/env", "SCHEMATHESIS_HOOKS=\(Self.project)/Tests/Process/HTTPClients/fresh_keys.py",
-                        "\(Self.python)/schemathesis", "--config-file",
-                        "\(Self.project)/Tests/Process/HTTPClients/schemathesis.toml", "run", "\(address)/openapi.json",
+                        "/usr/bin/env", "SCHEMATHESIS_HOOKS=\(Project.root)/Tests/Process/HTTPClients/fresh_keys.py",
+                        "\(Project.tools)/schemathesis", "--config-file",
+                        "\(Project.root)/Tests/Process/HTTPClients/schemathesis.toml", "run", "\(address)/openapi.json",
                         "--header", "Authorization: Bearer \(Self.token)", "--phases", "examples,coverage",
                         "--generation-database", "none", "--no-color",
                     ], in: directory, within: 560)
             }
         }
 
-        @Test(.enabled(if: hasPython, "no openapi-python-client: run `make http-clients`"))
+        @Test(.enabled(if: Project.hasTools, "no openapi-python-client: run `make http-clients`"))
         func `a client that was generated from the description works`() async throws {
             try await withGateway { address, directory in
                 try await runCommand(
                     [
-                        "/usr/bin/env", "\(Self.python)/python",
-                        "\(Self.project)/Tests/Process/HTTPClients/generated_client.py", address,
+                        "/usr/bin/env", "\(Project.tools)/python",
+                        "\(Project.root)/Tests/Process/HTTPClients/generated_client.py", address,
                         "--token", Self.token,
                     ], in: directory, within: 120)
             }
@@ -76,7 +73,7 @@ extension ProcessTests {
             try await withGateway { address, directory in
                 try await runCommand(
                     [
-                        "/usr/bin/env", "python3", "-B", "\(Self.project)/Tests/Process/HTTPClients/hostile_input.py",
+                        "/usr/bin/env", "python3", "-B", "\(Project.root)/Tests/Process/HTTPClients/hostile_input.py",
                         address,
                         "--token", Self.token,
                     ] + suite, in: directory, within: 560)

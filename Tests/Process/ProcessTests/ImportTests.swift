@@ -6,7 +6,7 @@ import Testing
 extension ProcessTests {
     /// Imports of meters' files in `stormo up`.
     @Suite struct ImportTests {
-        private static let script = URL(filePath: #filePath).appending(path: "../../BrowserTests/imports.py")
+        private static let script = "\(Project.root)/Tests/Process/BrowserTests/imports.py"
 
         @Test(.enabled(if: DashboardTests.hasBrowser, "no chromium: install Debian's package chromium"))
         func `files are imported, replaced and undone by command, over HTTP and on the page`() async throws {
@@ -17,7 +17,7 @@ extension ProcessTests {
             try await eventually("the gateway is ready", [up]) {
                 try await HTTPCaller(port: port).call("GET", "/ready").status == 200
             }
-            let arguments = [Self.script.standardized.path, "http://127.0.0.1:\(port)", StormoProcess.binary, data]
+            let arguments = [Self.script, "http://127.0.0.1:\(port)", StormoProcess.binary, data]
             try await runCommand(["/usr/bin/python3"] + arguments, in: directory, within: 150)
             up.signal(SIGINT)
             #expect(try await up.waitForExit() == .code(0), "\(up.logTail())")

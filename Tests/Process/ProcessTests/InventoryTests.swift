@@ -24,7 +24,7 @@ extension ProcessTests {
             let script = """
                 cd \(directory.path) && mkdir -p -m 755 empty/DEBIAN && printf '%s\\n' 'Package: stormo' 'Version: 1' \
                 'Architecture: all' > empty/DEBIAN/control && dpkg-deb -b empty && \
-                STORMO=\(StormoProcess.binary) \(InstalledHosts.sources)/deploy/hosts/install.sh \(inventory) empty.deb
+                STORMO=\(StormoProcess.binary) \(Project.root)/deploy/hosts/install.sh \(inventory) empty.deb
                 echo "exit $?"
                 """
             let output = try await runCommand(["/bin/bash", "-c", script], in: directory)

@@ -8,8 +8,7 @@ extension ProcessTests {
     @Suite struct MemoryBudgetTests {
         private static let memory = ["--memory", "256MiB"]
         private static let memoryBytes = 256 << 20
-        private static let script = URL(filePath: #filePath).appending(path: "../../../Benchmarks/memory-burst.py")
-            .standardized.path
+        private static let script = "\(Project.root)/Tests/Benchmarks/memory-burst.py"
 
         @Test func `100 requests of each kind at once stay within the memory of nodes and gateway`() async throws {
             var places = try NodePlace.loopback(4)

@@ -10,7 +10,6 @@ import Wire
 extension ProcessTests {
     /// What operators are given to see what is wrong and where time goes.
     @Suite struct ObservationTests {
-        private static let project = URL(filePath: #filePath).appending(path: "../../../..").standardized.path
         private static let hasPromtool = FileManager.default.isExecutableFile(atPath: "/usr/bin/promtool")
 
         @Test func `doctor ends with 0, 1 and 2, and gives the command that helps`() async throws {
@@ -125,7 +124,7 @@ extension ProcessTests {
                 // Only where there are certificates.
                 known.formUnion(ClientMetrics.metrics.definitions.map(\.name))
                 for path in ["prometheus/alerts.yml", "grafana/stormo.json"] {
-                    let text = try String(contentsOfFile: "\(Self.project)/deploy/\(path)", encoding: .utf8)
+                    let text = try String(contentsOfFile: "\(Project.root)/deploy/\(path)", encoding: .utf8)
                     let used = Set(text.matches(of: /\bstormo_\w+/).map { String($0.0) })
                     let missing = used.filter { name in
                         !known.contains(name)
@@ -136,7 +135,7 @@ extension ProcessTests {
                     #expect(!used.isEmpty && missing.isEmpty, "\(path) uses \(missing.sorted())")
                 }
                 try await runCommand(
-                    ["/usr/bin/promtool", "check", "rules", "\(Self.project)/deploy/prometheus/alerts.yml"],
+                    ["/usr/bin/promtool", "check", "rules", "\(Project.root)/deploy/prometheus/alerts.yml"],
                     in: cluster.directory)
             }
         }

@@ -6,7 +6,6 @@ import Testing
 extension ProcessTests {
     /// What `make dist` makes, as far as it can be judged without installing it.
     @Suite struct PackageTests {
-        private static let sources = URL(filePath: #filePath).appending(path: "../../../..").standardized.path
         private static let isPossible =
             FileManager.default.isExecutableFile(atPath: "/usr/bin/dpkg-deb") && getenv("STORMO_BINARY") != nil
 
@@ -23,7 +22,7 @@ extension ProcessTests {
             let directory = try TestDirectory()
             let built = directory.newPath("packages")
             _ = try await run(
-                ["/bin/bash", "\(Self.sources)/deploy/dist.sh", StormoProcess.binary, built], in: directory)
+                ["/bin/bash", "\(Project.root)/deploy/dist.sh", StormoProcess.binary, built], in: directory)
             let sums = try await run(["/bin/sh", "-c", "cd \(built) && sha256sum --check SHA256SUMS"], in: directory)
             #expect(sums.ranges(of: ": OK").count == 3, "\(sums)")
             let file = try #require(
@@ -90,7 +89,7 @@ extension ProcessTests {
             let built = directory.newPath("packages")
             let build = try StormoProcess(
                 "build.sh",
-                command: ["/bin/bash", "\(Self.sources)/deploy/deb/build.sh", StormoProcess.binary, "1.2.3", built],
+                command: ["/bin/bash", "\(Project.root)/deploy/deb/build.sh", StormoProcess.binary, "1.2.3", built],
                 environment: InstalledHosts.buildEnvironment.merging(["STORMO_CHECKOUTS": directory.newPath("none")]) {
                     $1
                 },
@@ -103,7 +102,7 @@ extension ProcessTests {
         @Test(.enabled(if: FileManager.default.isExecutableFile(atPath: "/usr/bin/systemd-analyze")))
         func `services may do little more than they need`() async throws {
             let directory = try TestDirectory()
-            let units = "\(Self.sources)/deploy/systemd"
+            let units = "\(Project.root)/deploy/systemd"
             for unit in try FileManager.default.contentsOfDirectory(atPath: units) {
                 // The threshold is ten times the exposure level; above it the command fails.
                 _ = try await run(

@@ -4,9 +4,8 @@ import Testing
 extension ProcessTests {
     /// The two promises of docs/reference/compatibility.md. The scripts, the lists and the fixtures are in `Tests/Process/Released`.
     @Suite struct ReleasedTests {
-        private static let project = URL(filePath: #filePath).appending(path: "../../../..").standardized.path
-        private static let scripts = "\(project)/Tests/Process/Released"
-        static let releases = ["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0"]
+        private static let scripts = "\(Project.root)/Tests/Process/Released"
+        static let releases = ["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0"]
 
         private func runScript(
             _ name: String, _ arguments: [String], environment: [String: String] = [:], python: String = "python3",
@@ -23,7 +22,7 @@ extension ProcessTests {
         {
             let list = "\(Self.scripts)/\(release)/interface.tsv"
             let output = try await runScript(
-                "interface.py", ["check", StormoProcess.binary, Self.project, list], in: TestDirectory())
+                "interface.py", ["check", StormoProcess.binary, Project.root, list], in: TestDirectory())
             #expect(output.contains("released entries are present"), "\(output)")
         }
 
@@ -44,7 +43,7 @@ extension ProcessTests {
             let list = (gone + kept).map { $0.replacing(": ", with: "\t", maxReplacements: 1) }
             let path = try directory.file("interface.tsv", list.joined(separator: "\n"))
             let failure = await #expect(throws: WaitedInVain.self) {
-                try await runScript("interface.py", ["check", StormoProcess.binary, Self.project, path], in: directory)
+                try await runScript("interface.py", ["check", StormoProcess.binary, Project.root, path], in: directory)
             }
             #expect(failure?.description.split(separator: "\n").dropFirst().map(String.init) == gone)
         }
@@ -60,10 +59,10 @@ extension ProcessTests {
         }
 
         @Test(
-            .enabled(if: ReleasedClientTests.hasPython, "no Python environment: run `make http-clients`"),
+            .enabled(if: Project.hasTools, "no Python environment: run `make http-clients`"),
             arguments: releases.dropFirst(4))
         func `a Celery worker finishes the release's tasks`(release: String) async throws {
-            try await readBack(release, way: "celery", python: ReleasedClientTests.python)
+            try await readBack(release, way: "celery", python: "\(Project.tools)/python")
         }
 
         /// The processes' clock is set to a minute after the fixture was written, so that nothing in it ever expires.

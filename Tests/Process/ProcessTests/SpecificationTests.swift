@@ -9,7 +9,7 @@ import Wire
 extension ProcessTests {
     /// What others read to write a client: it is enough, and true of what passes between processes.
     @Suite struct SpecificationTests {
-        private static let folder = URL(filePath: #filePath).appending(path: "../../../../proto-spec").standardized.path
+        private static let folder = "\(Project.root)/proto-spec"
 
         /// Why no traffic can be captured here; nil when it can.
         private static let obstacle: String? = {

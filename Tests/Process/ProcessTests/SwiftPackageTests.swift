@@ -71,7 +71,7 @@ extension ProcessTests {
         private func buildExamples() async throws -> String {
             let inherited = ProcessInfo.processInfo.environment.filter { ["PATH", "HOME"].contains($0.key) }
             let build = try StormoProcess(
-                "build", command: ["\(InstalledHosts.sources)/Tests/Process/SwiftClient/build.py"],
+                "build", command: ["\(Project.root)/Tests/Process/SwiftClient/build.py"],
                 environment: inherited,
                 log: directory.newPath("build.log"))
             let exit = try await build.waitForExit(within: 540)

@@ -10,8 +10,7 @@ extension ProcessTests {
     /// A whole cluster with its applications, as `stormo up` runs it.
     @Suite struct UpTests {
         private static let adminToken = "the token of these tests"
-        private static let samples = URL(filePath: #filePath).appending(path: "../../../../deploy/sample-data")
-            .standardized.path
+        private static let samples = "\(Project.root)/deploy/sample-data"
 
         /// What callers have done, and whether they should go on.
         private final class Calls: Sendable {

@@ -7,8 +7,6 @@ import WireTransport
 
 /// Hosts of a virtual network with files and an sshd of their own, on which `deploy/hosts/install.sh` installs a cluster.
 final class InstalledHosts: Sendable {
-    static let sources = URL(filePath: #filePath).appending(path: "../../../../..").standardized.path
-
     /// Why this machine gives none; nil when it does.
     static let obstacle: String? = {
         if let obstacle = VirtualNetwork.obstacle { return obstacle }
@@ -38,7 +36,7 @@ final class InstalledHosts: Sendable {
                 try StormoProcess(
                     "sshd \(index + 1)",
                     command: host.launcher + [
-                        "\(Self.sources)/Tests/Process/ProcessTests/Hosts/host.sh", directory.newPath("host"), "\(keyPath).pub",
+                        "\(Project.root)/Tests/Process/ProcessTests/Hosts/host.sh", directory.newPath("host"), "\(keyPath).pub",
                     ], log: directory.newPath("sshd.log")))
         }
         self.sshd = sshd
@@ -63,7 +61,7 @@ final class InstalledHosts: Sendable {
     func package(version: String) async throws -> String {
         let path = directory.newPath("packages")
         let made = try await run(
-            ["/bin/bash", "\(Self.sources)/deploy/deb/build.sh", StormoProcess.binary, version, path], within: 120,
+            ["/bin/bash", "\(Project.root)/deploy/deb/build.sh", StormoProcess.binary, version, path], within: 120,
             environment: Self.buildEnvironment)
         guard made.code == 0, let file = try Files.names(in: path).first else {
             throw WaitedInVain(description: made.output)
@@ -86,7 +84,7 @@ final class InstalledHosts: Sendable {
     /// Runs `install.sh`.
     func install(_ arguments: String...) async throws -> (code: Int32, output: String) {
         try await run(
-            ["/bin/bash", "\(Self.sources)/deploy/hosts/install.sh"] + arguments, within: 240,
+            ["/bin/bash", "\(Project.root)/deploy/hosts/install.sh"] + arguments, within: 240,
             environment: ["STORMO": StormoProcess.binary, "SSH_OPTIONS": options.joined(separator: " ")])
     }
 

@@ -43,7 +43,9 @@ final class StormoProcess: Sendable {
     init(_ name: String, command: [String], environment: [String: String] = [:], log: String) throws {
         self.name = name
         logPath = log
-        let variables = ["PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "/tmp"].merging(environment) { $1 }
+        // Suites that run side by side have temporary folders of their own.
+        let home = getenv("TMPDIR").map { String(cString: $0) } ?? "/tmp"
+        let variables = ["PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "HOME": home].merging(environment) { $1 }
         let ended = Ended()
         self.ended = ended
         pid = try ChildProcess.spawn(

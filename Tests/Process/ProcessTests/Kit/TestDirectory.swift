@@ -32,13 +32,8 @@ final class TestDirectory: Sendable {
 
 /// Free ports of the loopback address, none given twice.
 enum FreePorts {
-    /// Where they are taken from: `STORMO_TEST_PORTS`, as in `20000-24999`, or most of those that the system gives to
-    /// nobody by itself.
-    private static let range: Range<Int> = {
-        let given = getenv("STORMO_TEST_PORTS").map { String(cString: $0).split(separator: "-").compactMap { Int($0) } }
-        guard let given, given.count == 2, given[0] < given[1] else { return 12_000..<31_000 }
-        return given[0]..<given[1]
-    }()
+    /// The system gives none of these to a socket by itself.
+    private static let range = 12_000..<31_000
 
     // Somewhere else in every run, so that runs side by side seldom meet.
     private static let next = Mutex(Int.random(in: range))

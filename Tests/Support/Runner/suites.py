@@ -1,0 +1,112 @@
+"""The process suites: every suite of the module `ProcessTests`, which needs no entry here, and the scripts of Tests/Process."""
+
+import os
+import re
+from pathlib import Path
+
+from job import Job
+from lanes import isolation
+
+PROJECT = Path(__file__).resolve().parents[3]
+SCRIPTS = PROJECT / "Tests/Process"
+PYTHON = PROJECT / ".build/python/bin/python"
+# The first release had no packages.
+RELEASES = sorted((path.parent.name for path in SCRIPTS.glob("Released/*/clients.tar.xz")), key=lambda name: [*map(int, name.split("."))])
+SWIFT_PREFIX = r"ProcessTests\.(?:ProcessTests/)?"
+SOAK_FAULTS = "kill kill-gateway kill-most kill-workers sick-topic pause cut full-disk slow-disk wrong-clock clock-leap replace"
+
+# A suite is `usual` unless its name begins with one of these. CI runs the usual ones.
+TIERS = {
+    "slow": (
+        "BigHostInstallationTests", "InstallationTests", "InventoryTests", "SwiftPackageTests", "SiteLoss", "CeleryOracle",
+        *(f"ReleasedClients/{release}/" for release in RELEASES[:-1]),
+    ),
+    "upgrade": ("Upgrade",),
+}
+# These assert a short pause, and fail for lack of CPU time beside other suites.
+ALONE = ()
+
+
+def tier_of(name):
+    return next((tier for tier, prefixes in TIERS.items() if name.startswith(prefixes)), "usual")
+
+
+def swift_suites(binary):
+    suites = {}
+    for test in binary.tests:
+        # `make measure` runs the measurements.
+        if (match := re.match(rf"{SWIFT_PREFIX}(\w+)/", test)) and not match[1].endswith("Measurements"):
+            suites.setdefault(match[1], []).append(test)
+    return [binary.job(name, tests, f"^{SWIFT_PREFIX}{name}/") for name, tests in suites.items()]
+
+
+def script(name, command, proof, seconds_max=600, needs=(), needs_namespaces=False, obstacle=None, **variables):
+    """A script gets none of the caller's variables, which could name a real cluster or a proxy."""
+    if missing := [path for path in (command[0], *needs) if not os.access(path, os.X_OK)]:
+        obstacle = f"{missing[0]} is missing: run `make test-tools`"
+    elif needs_namespaces and not isolation():
+        obstacle = "this machine gives no namespaces"
+    environment = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "{folder}", "PYTHONDONTWRITEBYTECODE": "1", **variables}
+    return Job(name, command, proof, environment, seconds_max, obstacle)
+
+
+def script_suites(program, earlier_program):
+    def pytest(name, command, seconds_max, **options):
+        flags = ["--quiet", "--tb=short", "-rfEs", "--basetemp", "{folder}/pytest"]
+        return script(name, [*command, *flags], r"\d+ passed", seconds_max, needs=[PYTHON], STORMO_BINARY=program, **options)
+
+    def tests_in(name, path, selection="", seconds_max=600):
+        return pytest(name, [PYTHON, "-m", "pytest", SCRIPTS / path, "-k", selection], seconds_max)
+
+    def isolated(name, folder, *arguments):
+        return pytest(name, [SCRIPTS / folder / "run", *arguments], 500, needs_namespaces=True)
+
+    def soak(name, *arguments, obstacle=None):
+        command = [PYTHON, SCRIPTS / "Soak/soak.py", program, "--seed", "119", *arguments]
+        return script(name, command, "verdict: PASSED", 590, needs_namespaces=True, obstacle=obstacle)
+
+    both = "test_browser or test_examples or test_scenarios or test_workers"
+    return [
+        tests_in("PythonClient/both-packages", "PythonClient", both),
+        tests_in("PythonClient/worker-model", "PythonClient", "test_worker_model"),
+        tests_in("PythonClient/sharing", "PythonClient", "test_sharing"),
+        tests_in("PythonClient/rest", "PythonClient", f"not ({both} or test_worker_model or test_sharing)"),
+        tests_in("MAVLinkBridge", "MAVLinkBridge"),
+        tests_in("OrderedCopy", "OrderedCopy", seconds_max=400),
+        tests_in("Recipes/go", "Recipes", "test_go_client", 400),
+        tests_in("Recipes/rest", "Recipes", "not test_go_client", 400),
+        isolated("Celery/tasks", "Celery", "test_rules.py", "test_tasks.py"),
+        isolated("Celery/workers", "Celery", "test_workers.py"),
+        isolated("Celery/faults", "Celery", "test_faults.py"),
+        *(
+            isolated(f"CeleryOracle/{broker}/{name}", "Celery", "test_oracle.py", "-k", f"[{broker}- and {pools}")
+            for broker in ("stormo", "rabbitmq")
+            for name, pools in (("prefork", "prefork"), ("other-pools", "not prefork"))
+        ),
+        isolated("SQS/json", "SQS", "json"),
+        isolated("SQS/query", "SQS", "query", "test_actions.py"),
+        soak("Soak/faults", "--seconds", "120", "--faults", *SOAK_FAULTS.split()),
+        soak("Soak/recoveries", "--seconds", "40", "--faults", "boot-behind", "unclean-election"),
+        soak("Soak/month", "--month"),
+        soak("Upgrade/soak", "--upgrade-from", earlier_program, obstacle=None if earlier_program else "an earlier version is needed"),
+        *(
+            script(
+                f"ReleasedClients/{release}/{packages}-packages",
+                [PYTHON, SCRIPTS / "Released/released_clients.py", packages, program, SCRIPTS / "Released" / release], r"\d+ passed",
+            )
+            for release in RELEASES
+            for packages in ("released", "present")
+        ),
+        script("Migration", ["/usr/bin/python3", SCRIPTS / "Migration/migration.py", program, "12000"], "the guide holds"),
+        script("Tour", ["/usr/bin/python3", SCRIPTS / "Tour/tour.py", program, "12000"], "the tour works"),
+        script(
+            "Deployment/package-scripts", ["/usr/bin/python3", SCRIPTS / "Deployment/package_scripts.py"], "OK", 30,
+            needs=["/usr/bin/deb-systemd-invoke"],
+        ),
+        script("Deployment/alert-rules", ["/usr/bin/promtool", "test", "rules", SCRIPTS / "Deployment/alerts.test.yml"], "SUCCESS", 30),
+        # The package's build finds the toolchain's licence by the `swiftc` on the path.
+        script(
+            "SiteLoss", [SCRIPTS / "Deployment/site-loss.sh", program, "{folder}/drill"], "the drill has passed", 590,
+            needs=["/usr/sbin/sshd"], needs_namespaces=True, obstacle="it needs root" if os.geteuid() else None, PATH=os.environ["PATH"],
+        ),
+    ]
