@@ -8,9 +8,9 @@ import os
 import secrets
 import time
 
-from figures_kit import groups, output
+from figures_kit import groups, launcher, output
 from peer_clients import PeerError
-from peer_systems import System, free_ports, kill_group, write_nats_settings
+from peer_systems import System, kill_group, write_nats_settings
 from queue_kit import CONNECTION_ERRORS, Connection
 
 FAILURES = (*CONNECTION_ERRORS, TimeoutError, PeerError)
@@ -50,13 +50,14 @@ class Stormo(Servers):
     name = "Stormo"
 
     def set_up(self):
-        program, (self.port, *ports) = self.options.program, free_ports(5)
+        program, (self.port, *ports) = self.options.program, launcher.free_ports(5)
         self.version = output(program, "--version").strip()
-        self.seeds = ["--seeds", ",".join(f"127.0.0.1:{port}" for port in ports[:3])]
+        seeds = ",".join(f"127.0.0.1:{port}" for port in ports[:3])
+        self.seeds = ["--seeds", seeds]
         self.token, self.connections = os.environ.setdefault("ADMIN_TOKEN", secrets.token_hex(16)), []
         for name, port in zip(("n1", "n2", "n3", "n4"), ports, strict=True):
-            self.commands[name] = [program, "node", "--name", name, "--listen", f"127.0.0.1:{port}", "--data", name, "--bootstrap-expect", 3, *self.seeds]
-        self.commands["gateway"] = [program, "gateway", "--listen", f"127.0.0.1:{self.port}", *self.seeds]
+            self.commands[name] = launcher.node_command(program, name, f"127.0.0.1:{port}", seeds, data=name)
+        self.commands["gateway"] = launcher.gateway_command(program, f"127.0.0.1:{self.port}", seeds)
         self.start("n1", "n2", "n3", "gateway")
 
     async def request(self, method, path, document=None):
@@ -110,7 +111,7 @@ class JetStream(Servers):
     PUBLISH_SECONDS = 1
 
     def set_up(self):
-        program, ports = self.options.nats, free_ports(6)
+        program, ports = self.options.nats, launcher.free_ports(6)
         (self.version,) = groups(r"v([\d.]+)", output(program, "--version"))
         self.ports = dict(zip(("n1", "n2", "n3"), ports[:3], strict=True))
         for (name, port), route in zip(self.ports.items(), ports[3:], strict=True):

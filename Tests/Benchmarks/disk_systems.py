@@ -21,7 +21,8 @@ import asyncpg
 import nats
 import peer_systems
 import stormo
-from peer_systems import START_SECONDS_MAX, System, free_ports
+from figures_kit import launcher
+from peer_systems import START_SECONDS_MAX, System
 
 FAILURES = (OSError, stormo.StormoError, aiohttp.ClientError, asyncpg.PostgresError, nats.errors.Error)
 
@@ -64,7 +65,7 @@ class Stormo(DelayedSystem):
     name = "Stormo"
 
     async def open(self) -> None:
-        addresses = [f"127.0.0.1:{port}" for port in free_ports(3 + self.options.gateways)]
+        addresses = launcher.free_addresses(3 + self.options.gateways)
         seeds, token = ("--seeds", ",".join(addresses[:3])), os.urandom(16).hex()
         for index, address in enumerate(addresses[:3]):
             self.launch(self.options.program, "node", "--name", f"n{index}", "--listen", address, "--data", f"n{index}", *seeds)
@@ -149,7 +150,7 @@ class Postgres(DelayedSystem):
             shutil.chown(self.folder, user)
         setup = f"{servers[-1].with_name('initdb')} -N -A trust -U bench 0 && for n in 1 2; do cp -a 0 $n && touch $n/standby.signal; done"
         await asyncio.to_thread(subprocess.run, ["sh", "-c", setup], check=True, stdout=subprocess.DEVNULL, cwd=self.folder, user=user)
-        ports, size = free_ports(3), self.options.tasks
+        ports, size = launcher.free_ports(3), self.options.tasks
         for index, port in enumerate(ports):
             role = f"primary_conninfo=host=127.0.0.1 port={ports[0]} user=bench" if index else "synchronous_standby_names=ANY 1 (*)"
             self.launch(servers[-1], "-D", index, "-p", port, "-k", "", "-c", "dynamic_shared_memory_type=mmap", "-c", role, user=user)

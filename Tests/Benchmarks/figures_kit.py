@@ -13,9 +13,11 @@ import sys
 import tempfile
 import time
 
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "Support"))
+import launcher
+
 HERE = pathlib.Path(__file__).resolve().parent
 PAGE = HERE.parents[1] / "docs/benchmarks/README.md"
-HEALTHY_SECONDS_MAX = 90
 
 
 def progress(text):
@@ -79,26 +81,7 @@ def markdown(rows):
     return lines[0] + "|---" * len(rows[0]) + "|\n" + "".join(lines[1:])
 
 
-class Cluster:
-    """The processes of one `stormo up`."""
-
-    def __init__(self, program, data, supervisor, log):
-        self.log = log
-        self.program = program
-        self.data = data
-        self.supervisor = supervisor
-
-    @property
-    def state(self):
-        return json.loads((self.data / "up.json").read_text())
-
-    @property
-    def url(self):
-        return f"http://127.0.0.1:{self.state['gateway_ports'][0]}"
-
-    def pid(self, name):
-        return next(process["pid"] for process in self.state["processes"] if process["name"] == name)
-
+class Cluster(launcher.Up):
     def memory_mib(self, name):
         (kib,) = groups(r"VmRSS:\s+(\d+)", pathlib.Path(f"/proc/{self.pid(name)}/status").read_text())
         return int(kib) / 1024
@@ -132,29 +115,8 @@ class Cluster:
                 raise SystemExit(f"operations of bench {workload} failed: {run}")
         return runs
 
-    def wait_until(self, condition):
-        deadline = time.monotonic() + HEALTHY_SECONDS_MAX
-        while not condition():
-            if self.supervisor.poll() is not None or time.monotonic() > deadline:
-                raise SystemExit(f"the cluster is not healthy:\n{self.log.read_text()}")
-            time.sleep(0.3)
-
-    def is_healthy(self):
-        command = [self.program, "status", "--data", self.data]
-        return subprocess.run(command, capture_output=True, check=False).returncode == 0
-
 
 @contextlib.contextmanager
-def local_cluster(program, *flags, data=None, **environment):
-    with tempfile.TemporaryDirectory(prefix="stormo-figures-") as folder:
-        data, log = data or pathlib.Path(folder, "data"), pathlib.Path(folder, "up.log")
-        with log.open("w") as file:
-            command = [program, "up", "--http", "0", "--data", data, *map(str, flags)]
-            supervisor = subprocess.Popen(command, env=os.environ | environment, stdout=file, stderr=subprocess.STDOUT)
-        try:
-            cluster = Cluster(program, data, supervisor, log)
-            cluster.wait_until(lambda: " ready" in log.read_text())
-            yield cluster
-        finally:
-            supervisor.terminate()
-            supervisor.wait()
+def local_cluster(program, *flags, **options):
+    with tempfile.TemporaryDirectory(prefix="stormo-figures-") as folder, Cluster(program, folder, *flags, **options) as cluster:
+        yield cluster

@@ -13,7 +13,7 @@ import socket
 import subprocess
 import time
 
-from figures_kit import HERE, groups, local_cluster, output, report
+from figures_kit import HERE, groups, launcher, local_cluster, output, report
 from peer_clients import (
     GrpcSession,
     HttpSession,
@@ -35,11 +35,6 @@ GET_STRETCH = 3
 START_SECONDS_MAX = 60
 FILL_CLIENTS = 256
 FILL_BYTES_IN_FLIGHT = 2 << 20
-
-
-def free_ports(count):
-    with contextlib.ExitStack() as stack:
-        return [stack.enter_context(socket.create_server(("127.0.0.1", 0))).getsockname()[1] for _ in range(count)]
 
 
 def kill_group(server):
@@ -79,8 +74,7 @@ class System:
         return self.options.tools / "bin" / name
 
     def launch(self, *command, user=None):
-        with (self.folder / "servers.log").open("a") as log:
-            server = subprocess.Popen([str(word) for word in command], cwd=self.folder, stdout=log, stderr=log, start_new_session=True, user=user)
+        server = launcher.Process(command, self.folder / "servers.log", cwd=self.folder, start_new_session=True, user=user).start().child
         self.stack.callback(server.wait)
         self.stack.callback(kill_group, server)
         self.pids.append(server.pid)
@@ -219,7 +213,7 @@ class Nats(DrivenSystem):
     def start(self):
         program = self.options.tools / "python/bin/nats-server"
         (self.version,) = groups(r"v([\d.]+)", output(program, "--version"))
-        ports = free_ports(6)
+        ports = launcher.free_ports(6)
         self.ports = {f"n{index}": port for index, port in enumerate(ports[:3])}
         for (name, port), route in zip(self.ports.items(), ports[3:], strict=True):
             self.launch(program, "-c", write_nats_settings(self.folder, name, port, route, ports[3:]))
@@ -272,7 +266,7 @@ class Etcd(DrivenSystem):
 
     def start(self):
         (self.version,) = groups(r"etcd Version: (\S+)", output(self.tool("etcd"), "--version"))
-        ports = free_ports(6)
+        ports = launcher.free_ports(6)
         self.ports = ports[:3]
         members = {f"e{index}": f"http://127.0.0.1:{port}" for index, port in enumerate(ports[3:])}
         for (name, peer_url), port in zip(members.items(), self.ports, strict=True):
@@ -331,7 +325,7 @@ class Valkey(System):
 
     def start(self):
         (self.version,) = groups(r"v=(\S+)", output(self.tool("valkey-server"), "--version"))
-        self.port, *replicas = free_ports(3)
+        self.port, *replicas = launcher.free_ports(3)
         for port in (self.port, *replicas):
             (self.folder / str(port)).mkdir()
             self.launch(
@@ -370,7 +364,7 @@ class Nginx(System):
     def start(self):
         program = self.options.tools / "sbin/nginx"
         (self.version,) = groups(r"nginx/(\S+)", subprocess.run([program, "-v"], capture_output=True, text=True, check=True).stderr)
-        (port,) = free_ports(1)
+        (port,) = launcher.free_ports(1)
         self.url = f"http://127.0.0.1:{port}"
         (self.folder / "value").write_bytes(next(self.records))
         paths = "".join(f"{kind}_temp_path {kind};" for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))

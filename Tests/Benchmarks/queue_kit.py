@@ -3,15 +3,14 @@
 import asyncio
 import json
 import os
-import pathlib
 import re
 import resource
 import signal
-import subprocess
 import sys
 import time
 
-START_SECONDS_MAX = 90
+from figures_kit import launcher
+
 CONTENT_LENGTH = re.compile(rb"content-length: (\d+)", re.IGNORECASE)
 # What a request raises when its gateway is down, dies or is too slow.
 CONNECTION_ERRORS = (OSError, asyncio.IncompleteReadError)
@@ -29,43 +28,11 @@ def cpu_seconds(pids):
     return sum(time.clock_gettime(~pid << 3 | 2) for pid in pids)
 
 
-class Cluster:
-    """Three nodes and some gateways under `stormo up`, which restarts a process that dies."""
+class Cluster(launcher.Up):
+    """Three nodes and some gateways, without applications."""
 
     def __init__(self, program, folder, gateways):
-        self.program = os.path.abspath(program)
-        self.data = pathlib.Path(folder, "stormo")
-        self.log = pathlib.Path(folder, "up.log")
-        self.gateways = gateways
-
-    def __enter__(self):
-        flags = ["--apps", "none", "--http", "0", "--gateways", str(self.gateways), "--data", self.data]
-        with self.log.open("w") as log:
-            self.supervisor = subprocess.Popen([self.program, "up", *flags], stdout=log, stderr=log)
-        try:
-            deadline = time.monotonic() + START_SECONDS_MAX
-            while " ready" not in self.log.read_text():
-                if self.supervisor.poll() is not None or time.monotonic() > deadline:
-                    raise SystemExit(f"the cluster did not start:\n{self.log.read_text()}")
-                time.sleep(0.2)
-            self.ports = self.state()["gateway_ports"]
-            self.token = (self.data / "admin-token").read_text().strip()
-        except BaseException:
-            self.__exit__()
-            raise
-        return self
-
-    def __exit__(self, *_):
-        self.supervisor.terminate()
-        self.supervisor.wait()
-
-    def state(self):
-        return json.loads((self.data / "up.json").read_text())
-
-    def pids(self, kind):
-        """Returns the running processes of a kind, `node` or `gateway`."""
-        found = [process.get("pid") for process in self.state()["processes"] if process["name"].startswith(kind)]
-        return [pid for pid in found if pid and os.path.exists(f"/proc/{pid}")]
+        super().__init__(os.path.abspath(program), folder, "--apps", "none", "--gateways", gateways)
 
 
 class Connection:

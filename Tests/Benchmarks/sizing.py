@@ -10,13 +10,12 @@ import argparse
 import contextlib
 import json
 import pathlib
-import socket
 import statistics
-import subprocess
 import sys
 import tempfile
-import time
 from collections.abc import Iterator
+
+from figures_kit import launcher, output
 
 HOSTS = 3
 NODE_COUNTS = (3, 6, 12)
@@ -25,43 +24,22 @@ WORKLOADS = {"put": ["kv", "put"], "get": ["kv", "get"], "publish": ["topic", "p
 # The load grows with the cluster, so that every node has as much to batch.
 IN_FLIGHT_PER_NODE = 64
 PARTITIONS = 12
-READY_SECONDS_MAX = 60
-
-
-def run(program: str, *arguments: str) -> str:
-    result = subprocess.run([program, *arguments], capture_output=True, text=True, check=False)
-    if result.returncode != 0:
-        raise SystemExit(f"stormo {' '.join(arguments)} exited with {result.returncode}:\n{result.stdout}{result.stderr}")
-    return result.stdout
-
-
-def free_addresses(count: int) -> list[str]:
-    with contextlib.ExitStack() as stack:
-        sockets = [stack.enter_context(socket.create_server(("127.0.0.1", 0))) for _ in range(count)]
-        return [f"127.0.0.1:{held.getsockname()[1]}" for held in sockets]
 
 
 @contextlib.contextmanager
 def cluster(program: str, count: int) -> Iterator[tuple[str, list[int]]]:
     """Yields the seeds and process ids of a healthy cluster."""
-    addresses = free_addresses(count)
+    addresses = launcher.free_addresses(count)
     seeds = ",".join(addresses)
     with tempfile.TemporaryDirectory(prefix="stormo-sizing-") as folder, contextlib.ExitStack() as stack:
-        log = pathlib.Path(folder, "nodes.log")
-        file = stack.enter_context(log.open("a"))
         nodes = []
         for index, address in enumerate(addresses):
             host = f"h{index % HOSTS + 1}"
             name = f"{host}@{index // HOSTS + 1}"
-            command = [program, "node", "--name", name, "--zone", host, "--listen", address, "--seeds", seeds]
-            command += ["--bootstrap-expect", str(count), "--data", f"{folder}/{name}"]
-            nodes.append(stack.enter_context(subprocess.Popen(command, stdout=file, stderr=subprocess.STDOUT)))
+            command = launcher.node_command(program, name, address, seeds, f"{folder}/{name}", founders=count)
+            nodes.append(launcher.Process([*command, "--zone", host], pathlib.Path(folder, f"{name}.log")).start())
             stack.callback(nodes[-1].kill)
-        deadline = time.monotonic() + READY_SECONDS_MAX
-        while subprocess.run([program, "status", "--seeds", seeds], capture_output=True, check=False).returncode != 0:
-            if time.monotonic() > deadline or any(node.poll() is not None for node in nodes):
-                raise SystemExit(f"the cluster of {count} nodes is not healthy:\n{log.read_text()}")
-            time.sleep(0.5)
+        launcher.wait_until(lambda: launcher.is_healthy(program, "--seeds", seeds), nodes)
         yield seeds, [node.pid for node in nodes]
 
 
@@ -69,10 +47,10 @@ def measure(program: str, count: int, duration: str) -> dict[str, float]:
     """Returns the CPU time of all nodes together for one operation of each workload, in microseconds."""
     costs = {}
     with cluster(program, count) as (seeds, pids):
-        run(program, "topic", "create", "bench", "--partitions", str(PARTITIONS), "--seeds", seeds)
+        output(program, "topic", "create", "bench", "--partitions", str(PARTITIONS), "--seeds", seeds)
         for name, workload in WORKLOADS.items():
             flags = ["--seeds", seeds, "--pids", ",".join(map(str, pids)), "--duration", duration, "-o", "json"]
-            report = run(program, "bench", *workload, "--concurrency", str(IN_FLIGHT_PER_NODE * count), *flags)
+            report = output(program, "bench", *workload, "--concurrency", str(IN_FLIGHT_PER_NODE * count), *flags)
             (result,) = json.loads(report)["runs"]
             times = result["processor_us_per_operation"]
             of_nodes = [times[f"pid-{pid}"] for pid in pids if f"pid-{pid}" in times]

@@ -6,7 +6,6 @@ import contextlib
 import functools
 import inspect
 import os
-import random
 import select
 import socket
 import ssl
@@ -19,10 +18,13 @@ from pathlib import Path
 import httpx
 import stormo
 
+sys.path.append(str(Path(__file__).resolve().parents[2] / "Support"))
+import launcher
+from launcher import free_port
+
 PROJECT = Path(__file__).resolve().parents[3]
 PACKAGE = PROJECT / "clients/python"
 BINARY = os.path.abspath(os.environ.get("STORMO_BINARY", PROJECT / ".build/release/stormo"))
-PORTS = range(*map(int, os.environ.get("STORMO_TEST_PORTS", "12000-31000").split("-")))
 TOKEN = "a-token-of-these-tests"
 PATIENCE_SECONDS = 60
 # The program refuses STORMO_ variables that it does not know.
@@ -36,16 +38,6 @@ ENVIRONMENT = {
 }
 # A child dies with the tests, however they end.
 LAUNCHER = ["setpriv", "--pdeathsig", "KILL"]
-
-_ports = iter(random.sample(PORTS, min(len(PORTS), 500)))
-
-
-def free_port():
-    for port in _ports:
-        with socket.socket() as probe, contextlib.suppress(OSError):
-            probe.bind(("127.0.0.1", port))
-            return port
-    raise RuntimeError(f"no free port in {PORTS}")
 
 
 def eventually(condition):
@@ -65,32 +57,26 @@ def run(*command, **options):
     return done.stdout
 
 
-class Process:
-    """A child whose output goes to a file."""
+class Process(launcher.Process):
+    """It starts at once."""
+
+    prefix = LAUNCHER
 
     def __init__(self, command, log, **variables):
-        self.command, self.log, self.variables = command, log, variables
+        super().__init__(command, log)
+        self.variables = variables
         self.start()
 
     def start(self):
-        with self.log.open("a") as log:
-            self.child = subprocess.Popen(
-                [*LAUNCHER, *self.command], stdout=log, stderr=log, stdin=subprocess.DEVNULL, env=ENVIRONMENT | self.variables
-            )
-
-    def kill(self):
-        self.child.kill()
-        self.child.wait()
-
-    def lines(self):
-        return self.log.read_text().split("\n")[:-1]
+        self.options["env"] = ENVIRONMENT | self.variables
+        return super().start()
 
 
 class Gateway(Process):
     def __init__(self, cluster, *flags, ca=None):
         self.port, self.ca = free_port(), ca
         self.url = f"{'https' if ca else 'http'}://127.0.0.1:{self.port}"
-        command = [BINARY, "gateway", "--listen", f"127.0.0.1:{self.port}", "--seeds", cluster.seeds, "--drain", "0s", *flags]
+        command = [*launcher.gateway_command(BINARY, f"127.0.0.1:{self.port}", cluster.seeds), "--drain", "0s", *flags]
         log = cluster.folder / f"gateway-{self.port}.log"
         super().__init__(command, log, ADMIN_TOKEN=TOKEN, ADMIN_PASS="correct horse battery")
 
@@ -106,15 +92,14 @@ class Cluster:
 
     def __init__(self, folder, backup=None):
         self.folder = folder
-        addresses = [f"127.0.0.1:{free_port()}" for _ in range(3)]
+        addresses = launcher.free_addresses(3)
         self.seeds = ",".join(addresses)
         self.nodes = []
         for index, address in enumerate(addresses):
-            flags = ["--listen", address, "--seeds", self.seeds, "--bootstrap-expect", "3", "--data", folder / f"n{index}"]
-            self.nodes.append(Process([BINARY, "node", "--name", f"n{index}", *flags], folder / f"n{index}.log"))
+            command = launcher.node_command(BINARY, f"n{index}", address, self.seeds, folder / f"n{index}")
+            self.nodes.append(Process(command, folder / f"n{index}.log"))
         if backup:
-            status = [BINARY, "status", "--seeds", self.seeds]
-            eventually(lambda: subprocess.run(status, env=ENVIRONMENT, capture_output=True, check=False).returncode == 0)
+            eventually(lambda: launcher.is_healthy(BINARY, "--seeds", self.seeds, env=ENVIRONMENT))
             run(BINARY, "backup", "restore", backup, "--seeds", self.seeds)
         self.gateways = [Gateway(self, "--trust-this-host") for _ in range(2)]
         self.urls = [gateway.url for gateway in self.gateways]

@@ -9,6 +9,11 @@ import time
 import urllib.error
 import urllib.request
 from contextlib import contextmanager
+from pathlib import Path
+
+sys.path.append(str(Path(__file__).resolve().parents[2] / "Support"))
+import launcher
+from launcher import free_port
 
 WAIT_SECONDS = 90
 
@@ -36,13 +41,10 @@ def reserved_port():
         yield holder.getsockname()[1]
 
 
-def free_port():
-    with reserved_port() as port:
-        return port
-
-
 class Programs:
-    """The processes of one stormo binary. All are killed on exit, and their logs are printed after a failure."""
+    """The processes of one stormo binary, unless `start` names another.
+
+    All are killed on exit, and their logs are printed after a failure."""
 
     def __init__(self, binary, folder):
         self.binary, self.folder = os.path.abspath(binary), folder
@@ -59,18 +61,11 @@ class Programs:
             for log in sorted(self.folder.glob("*.log")):
                 print(f"--- {log.name}", *log.read_text(errors="replace").splitlines()[-8:], sep="\n", file=sys.stderr)
 
-    def start(self, name, *arguments, **variables):
+    def start(self, name, *arguments, binary=None, **variables):
         # With STORMO_LIFELINE a process ends when its standard input closes, so none outlives this script.
         environment = {**self.environment, **variables, "STORMO_LIFELINE": "stdin"}
-        with open(self.folder / f"{name}.log", "a") as log:
-            self.running[name] = subprocess.Popen(
-                [self.binary, *arguments],
-                stdin=subprocess.PIPE,
-                stdout=log,
-                stderr=log,
-                env=environment,
-                cwd=self.folder,
-            )
+        command, log = [binary or self.binary, *arguments], self.folder / f"{name}.log"
+        self.running[name] = launcher.Process(command, log, stdin=subprocess.PIPE, env=environment, cwd=self.folder).start().child
 
     def stop(self, *names):
         for name in names:
