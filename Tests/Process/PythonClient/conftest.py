@@ -1,8 +1,11 @@
 """Fixtures. The tests share one cluster, and each uses names of its own."""
 
 import contextlib
+import fcntl
+import hashlib
 import itertools
 import shutil
+import tempfile
 from pathlib import Path
 
 import kit
@@ -73,16 +76,35 @@ def proxy(cluster):
         yield proxy
 
 
+def npm(*arguments, cwd):
+    with tempfile.TemporaryDirectory() as cache:
+        kit.run("npm", "--offline", "--no-audit", "--no-update-notifier", "--cache", cache, *arguments, cwd=cwd)
+
+
+def npm_archive():
+    """Packs the TypeScript package once for each state of its files and of the tools."""
+    source, folder = kit.PROJECT / "clients/typescript", kit.PROJECT / ".build/npm-archives"
+    files = sorted(path for path in source.rglob("*") if path.is_file() and path.relative_to(source).parts[0] != "dist")
+    tools = [Path(shutil.which(name, path=kit.ENVIRONMENT["PATH"])).resolve() for name in ("deno", "npm")]
+    inputs = [(path.relative_to(source), path.read_bytes()) for path in files] + [(path, path.stat().st_mtime_ns) for path in tools]
+    archive = folder / f"{hashlib.sha256(repr(inputs).encode()).hexdigest()[:16]}.tgz"
+    folder.mkdir(parents=True, exist_ok=True)
+    with (folder / "lock").open("w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not archive.exists():
+            with tempfile.TemporaryDirectory() as name:
+                npm("pack", shutil.copytree(source, Path(name, "typescript")), cwd=name)
+                # The rename keeps a run that is killed from leaving half an archive.
+                Path(shutil.copy(*Path(name).glob("stormo-*.tgz"), folder / "partial")).rename(archive)
+    return archive
+
+
 @pytest.fixture(scope="session")
 def node_project(tmp_path_factory):
     """A project outside the checkout with the packed TypeScript package installed, and with the tests' JavaScript files."""
-    source, project = tmp_path_factory.mktemp("source"), tmp_path_factory.mktemp("project")
-    shutil.copytree(kit.PROJECT / "clients/typescript", source / "typescript")
+    project = tmp_path_factory.mktemp("project")
     (project / "package.json").write_text('{"type": "module"}')
-    npm = ["npm", "--offline", "--no-audit", "--no-update-notifier", "--cache", source / "cache"]
-    kit.run(*npm, "pack", source / "typescript", cwd=project)
-    kit.run(*npm, "install", *project.glob("stormo-*.tgz"), cwd=project)
-    shutil.rmtree(source)
+    npm("install", shutil.copy(npm_archive(), project / "stormo-packed.tgz"), cwd=project)
     for script in Path(__file__).parent.glob("*.mjs"):
         shutil.copy(script, project)
     return project
