@@ -106,6 +106,12 @@ extension PartitionReplicas {
         {
             return dirty
         }
+        // The stored high watermark may lag, so the pass waits until it can cover all that was found at the start.
+        if let end = partition.uncompactedEnd, horizon >= min(end, log.end), log.bytes < limits.compactionBytesMin,
+            limits.compactionBytesMin != .max
+        {
+            return dirty
+        }
         if let unjoinedMs = clean.unjoinedMs, context.wallMs >= clean.madeMs + limits.emptiedBatchAgeMs / 4,
             unjoinedMs < joinedBeforeMs(in: partition, context)
         {
@@ -234,6 +240,12 @@ extension PartitionReplicas {
         context.counters[.compactionPasses] += 1
         let beyond = bytes(of: partition.id, from: end, limit: log.end, &context)
         let all = partition.log?.bytes ?? 0
+        // A pass that ran out of memory for keys is continued by another, but only as long as they advance.
+        if let uncompacted = partition.uncompactedEnd,
+            end >= min(uncompacted, log.end) || end <= cleanPart(partition, log).end
+        {
+            partition.uncompactedEnd = nil
+        }
         partition.clean = CleanPart(
             logID: pass.logID, end: end, bytes: all - min(all, beyond), marker: pass.marker, madeMs: context.wallMs,
             unjoinedMs: pass.unjoinedMs)

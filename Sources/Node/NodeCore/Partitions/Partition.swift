@@ -67,6 +67,9 @@ final class Partition {
     var keepsMarkers = false
     /// What of the log is compact already.
     var clean = CleanPart()
+    /// The end of the log that the node found at its start, until a pass has covered it. `clean` is not stored, so only a pass finds
+    /// the superseded records and deletion markers below it.
+    var uncompactedEnd: Offset?
     /// When it may be compacted again after an attempt that failed.
     var nextCompactionMs: UInt64 = 0
     /// When this node may hand over the leadership again.

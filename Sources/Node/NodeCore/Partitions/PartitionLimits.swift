@@ -50,7 +50,8 @@ extension CoreLimits {
         package var compactionSliceBytes = 256 << 10
         /// Memory for the keys of one pass, in bytes; what has more keys takes several passes.
         package var compactionKeyBytesMax = 64 << 20
-        /// Bytes of a partition that must have come since its last pass before there is another one.
+        /// Bytes of a partition that must have come since its last pass before there is another one. A smaller partition has one pass
+        /// after a start. `.max` turns compaction off.
         package var compactionBytesMin: UInt64 = 1 << 20
         /// How much that must be of what was left by the last pass, in per cent: so much of a topic may be superseded.
         package var compactionDirtyPercent = 50

@@ -34,6 +34,7 @@ struct PartitionReplicas {
         for recovered in context.store.recoveredLogs() {
             let partition = Partition(id: recovered.partition)
             partition.log = ReplicaLog(recovered)
+            partition.uncompactedEnd = partition.log?.end
             partition.savedHighWatermark.offset = recovered.facts.highWatermark
             partitions.insert(partition)
         }

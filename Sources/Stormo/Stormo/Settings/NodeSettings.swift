@@ -157,7 +157,8 @@ enum NodeSettings {
     )
     static let compactionBytesMin = Setting.bytes(
         .node, "compaction-bytes-min", default: "1MiB", in: 1...(1 << 40),
-        "Compact a partition only when at least this much has been written to it since the last pass.")
+        "Compact a partition when at least this much has been written to it since the last pass, and once after a restart."
+    )
     static let compactionDirty = Setting.integer(
         .node, "compaction-dirty-percent", default: 50, in: 0...10_000, unit: "per cent",
         "Compact a partition only when it has grown by this share since the last pass.")
