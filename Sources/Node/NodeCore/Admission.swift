@@ -84,16 +84,6 @@ extension NodeContext {
     }
 }
 
-extension Frame {
-    /// Whether every check of the header has the result that it had for `admitted`.
-    func sharesAdmission(with admitted: FrameHeader?) -> Bool {
-        guard let admitted else { return false }
-        return header.type == admitted.type
-            && (header.time == admitted.time && header.epoch == admitted.epoch
-                || Mutation.batchChecksFirstFrameOnly.isOn)
-    }
-}
-
 extension Message {
     /// Whether its content makes its admission differ from that of others of its type.
     var needsOwnAdmission: Bool {

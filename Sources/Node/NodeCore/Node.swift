@@ -25,6 +25,7 @@ package struct Node {
     private var pins = BackupPins()
     private var diskComparison: DiskComparison
     private var rollbackPolicy: RollbackPolicy
+    private var cachePeriod = CachePeriod()
     /// Ticks before this time of the monotonic clock may be left out. Any other input may move it to the past.
     package private(set) var nextTickMs: UInt64 = 0
 
@@ -65,7 +66,7 @@ package struct Node {
             receive(message, header, from: peer, on: channel)
         case .requests(let channel, let peer, let frames): receive(frames, from: peer, on: channel)
         case .answer(let node, let header, let message):
-            guard admitAnswer(header, from: node) else { break }
+            guard FrameAdmission(from: node).admitAnswer(header, &rings, &context) else { break }
             if case .marks(let marks) = message {
                 check(marks, from: node)
             } else if rollback.hasChecked(node) {
@@ -153,6 +154,7 @@ package struct Node {
         }
         context.tickSpace()
         context.signals.tick(nowMs: context.nowMs)
+        if cachePeriod.hasEnded(context) { dropUnusedCacheEntries() }
         pins.tick(&context)
         if disk.tick(&context) { partitions.wake(.all) }
         if diskComparison.tick(&context) { partitions.wake(.all) }
@@ -174,6 +176,12 @@ package struct Node {
         watches.tickWatches(&context)
         settle()
         repair.tick(&context)
+    }
+
+    private mutating func dropUnusedCacheEntries() {
+        coordinator.dropUnusedPaths()
+        transactions.dropUnusedPrimaries(context)
+        context.promises.rotate(keptMs: context.limits.operationTimeoutMs, nowMs: context.nowMs)
     }
 
     private mutating func tickScrubber() {
@@ -318,9 +326,9 @@ package struct Node {
     private mutating func resume(_ step: ParkedStep) {
         switch step {
         case .request(let channel, let peer, let header, let message):
-            receive(message, rechecked(header), from: peer, on: channel)
+            receive(message, FrameAdmission.header(ofParked: header, context), from: peer, on: channel)
         case .ownRequest(let header, let message):
-            let header = rechecked(header)
+            let header = FrameAdmission.header(ofParked: header, context)
             if let refusal = context.refusal(ofOwn: header) { return takeOwn(.error(refusal), to: header.requestID) }
             answerOwn(message, header)
         case .message(let message, let node): receiveFromNode(message, node)
@@ -346,67 +354,32 @@ package struct Node {
         }
     }
 
-    /// The header by which a parked request is checked: its own, unless a mutation replaces a field.
-    private func rechecked(_ header: FrameHeader) -> FrameHeader {
-        var header = header
-        if Mutation.parkedRequestIgnoresEpoch.isOn { header.epoch = context.epoch }
-        if Mutation.parkedRequestIgnoresAge.isOn { header.time = HybridTime(milliseconds: context.wallMs) }
-        return header
-    }
-
     // MARK: Messages of others
 
     private mutating func receive(_ message: Message, _ header: FrameHeader, from peer: NodeID, on channel: ChannelID) {
         if peer == .none { repair.noteClientRequest() }
-        if admit(message, header, from: peer, on: channel) { serve(message, header, from: peer, on: channel) }
+        guard FrameAdmission(from: peer).admitRequest(message, header, on: channel, rollback, &rings, &context) else {
+            return
+        }
+        serve(message, header, from: peer, on: channel)
     }
 
-    /// Only `settle` can change the ring or the node's standing, so frames that were sent together share one admission.
     private mutating func receive(_ frames: [Frame], from peer: NodeID, on channel: ChannelID) {
-        var admitted: FrameHeader?
+        var admission = FrameAdmission(from: peer)
         for frame in frames {
             if peer == .none { repair.noteClientRequest() }
-            if !frame.sharesAdmission(with: admitted) || frame.message.needsOwnAdmission {
-                guard admit(frame.message, frame.header, from: peer, on: channel) else { continue }
-                admitted = frame.message.needsOwnAdmission ? nil : frame.header
-            }
+            guard admission.admitNextRequest(frame, on: channel, rollback, &rings, &context) else { continue }
             serve(frame.message, frame.header, from: peer, on: channel)
         }
     }
 
     private mutating func receive(answers frames: [Frame], from node: NodeID) {
+        var admission = FrameAdmission(from: node)
         let isChecked = rollback.hasChecked(node)
-        var admitted: FrameHeader?
-        for frame in frames {
+        for frame in frames where admission.admitNextAnswer(frame, isSenderChecked: isChecked, &rings, &context) {
             let header = frame.header
-            guard frame.sharesAdmission(with: admitted) || admitAnswer(header, from: node), isChecked else { continue }
-            admitted = header
             coordinator.answered(header.requestID, by: node, frame.message, sentMs: header.time.milliseconds, &context)
         }
-    }
-
-    private mutating func admitAnswer(_ header: FrameHeader, from node: NodeID) -> Bool {
-        guard context.time.standing.isKnown else { return false }
-        guard context.witness(header.time) else {
-            context.counters[.clockDriftRefused] += 1
-            return false
-        }
-        rings.compareEpochs(header, with: node, &context)
-        return true
-    }
-
-    /// Returns false after refusing the request.
-    private mutating func admit(_ message: Message, _ header: FrameHeader, from peer: NodeID, on channel: ChannelID)
-        -> Bool
-    {
-        var refusal = context.refusal(of: message, header, from: peer)
-        if refusal == nil {
-            rings.compareEpochs(header, with: peer, &context)
-            refusal = context.presentRefusal(of: message, header, from: peer, rollback)
-        }
-        guard let refusal else { return true }
-        context.refuse(channel, header.requestID, refusal.code, refusal.detail)
-        return false
     }
 
     private mutating func serve(_ message: Message, _ header: FrameHeader, from peer: NodeID, on channel: ChannelID) {

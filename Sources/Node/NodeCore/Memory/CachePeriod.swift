@@ -1,4 +1,4 @@
-/// Tells a cache when to drop what it has not used lately, so that it does not stay as large as on its busiest day.
+/// Tells the node when its caches drop what they have not used lately, so that none stays as large as on its busiest day.
 struct CachePeriod {
     private var endMs: UInt64?
 

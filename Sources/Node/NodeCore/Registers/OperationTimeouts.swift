@@ -5,7 +5,6 @@ extension RegisterCoordinator {
     /// Ends what is past its time, and goes on with what waited for a moment.
     mutating func tickOperations(_ context: inout NodeContext) {
         refuseOverdueScans(&context)
-        promisedPaths.dropUnused(context)
         collisions.dropIfOver(nowMs: context.nowMs)
         guard operations.count > 0 else { return }
         for slot in operations.indices {

@@ -56,7 +56,6 @@ package struct PromisedPaths {
     private var newer: [Key: Path] = [:]
     private var older: [Key: Path] = [:]
     private var newerBytes = 0
-    private var period = CachePeriod()
 
     /// None yet.
     package init() {}
@@ -72,9 +71,8 @@ package struct PromisedPaths {
         if let replaced = newer.updateValue(path, forKey: key) { newerBytes -= Self.bytes(key, replaced) }
     }
 
-    mutating func dropUnused(_ context: NodeContext) { if period.hasEnded(context) { dropOlder() } }
-
-    private mutating func dropOlder() { (older, newer, newerBytes) = (newer, [:], 0) }
+    /// Drops the paths that were not renewed since the previous call.
+    mutating func dropOlder() { (older, newer, newerBytes) = (newer, [:], 0) }
 
     /// Gives a path out; it is good for one operation, once.
     package mutating func take(_ key: Key) -> Path? {
@@ -136,6 +134,8 @@ struct Collisions {
 
 /// The one-round-trip path of changes that depend on what is there.
 extension RegisterCoordinator {
+    mutating func dropUnusedPaths() { promisedPaths.dropOlder() }
+
     /// Runs a conditional change on a ballot that is promised already; says whether there was one.
     mutating func runFast(_ operation: Operation, _ context: inout NodeContext) -> Bool {
         let key = operation.key

@@ -4,7 +4,6 @@ import Wire
 /// durable.
 struct RegisterReplica {
     let limits: CoreLimits.Replica
-    private var promisePeriod = CachePeriod()
     /// Who hears of changed keys.
     var subscriptions = Subscriptions()
     /// What a change of the ring gives this node.
@@ -21,6 +20,8 @@ struct RegisterReplica {
     var rebuild = RangeTransfer()
     private var coordination: CoordinationAllowance
     private var transactions: TransactionAllowance
+    /// The older nodes whose copy was refused under this ring. They retry until they are upgraded, and are logged once.
+    private var refusedCopiers: [NodeID] = []
 
     /// The replica over what the store has found on disk.
     init(_ context: inout NodeContext) {
@@ -74,11 +75,8 @@ struct RegisterReplica {
         // A refusal reads nothing, and the coordinator should turn to another replica at once.
         if isRecovering(key, context) { return true }
         if let key { return context.isLoaded(.register(key), orPark: step()) }
+        if let scan = message.scan(context.limits) { return context.isLoaded(.registers(scan.query), orPark: step()) }
         switch message {
-        case .replicaScan(let scan):
-            return context.isLoaded(.registers(RegisterQuery(scan, context.limits)), orPark: step())
-        case .liveScan(let scan):
-            return context.isLoaded(.registers(RegisterQuery(scan, context.limits)), orPark: step())
         case .rangeRequest(let request): return context.isLoaded(.registers(RegisterQuery(request)), orPark: step())
         case .collect(let request): return context.areLoaded(request.items.map { .register($0.key) }, orPark: step())
         default: return true
@@ -113,17 +111,15 @@ struct RegisterReplica {
                     .replicaState(ReplicaState(accepted: state.accepted, promised: state.promised)),
                     context.gate.needed(for: read.key)
                 )
-            case .replicaScan(let scan):
-                if let refusal = refusalIfRecovering(nil, &context) { return (refusal, nil) }
-                return try page(for: RegisterQuery(scan, context.limits), keysOnly: scan.keysOnly, of: peer, &context)
-            case .liveScan(let scan):
-                if let refusal = refusalIfRecovering(nil, &context) { return (refusal, nil) }
-                return try page(for: RegisterQuery(scan, context.limits), keysOnly: scan.keysOnly, of: peer, &context)
             case .rangeRequest(let request):
                 if let refusal = refusalIfRecovering(nil, &context) { return (refusal, nil) }
                 return try page(for: request, of: peer, &context)
             default:
-                return (.error(ErrorMessage(code: .invalid, detail: "a \(message.type) is not for a replica")), nil)
+                guard let scan = message.scan(context.limits) else {
+                    return (.error(ErrorMessage(code: .invalid, detail: "a \(message.type) is not for a replica")), nil)
+                }
+                if let refusal = refusalIfRecovering(nil, &context) { return (refusal, nil) }
+                return try page(for: scan.query, keysOnly: scan.keysOnly, of: peer, &context)
             }
         } catch {
             context.counters[.storeErrors] += 1
@@ -177,7 +173,10 @@ struct RegisterReplica {
         }
         if context.ring?.next != nil, transfer.beganWithUnstoredPromises, context.needsUpgradeToCopy(peer) {
             let detail = "\(context.name(of: peer)) cannot copy the promises of this ring: upgrade it"
-            context.note(.warning, detail)
+            if !refusedCopiers.contains(peer) {
+                refusedCopiers.append(peer)
+                context.note(.warning, detail)
+            }
             return (.error(ErrorMessage(code: .notReady, detail: detail)), nil)
         }
         let page = try context.store.registers(RegisterQuery(request))
@@ -275,6 +274,15 @@ extension RegisterQuery {
 }
 
 extension Message {
+    /// The page that either kind of scan asks for; nil for any other message.
+    fileprivate func scan(_ limits: CoreLimits) -> (query: RegisterQuery, keysOnly: Bool)? {
+        switch self {
+        case .replicaScan(let scan): (RegisterQuery(scan, limits), scan.keysOnly)
+        case .liveScan(let scan): (RegisterQuery(scan, limits), scan.keysOnly)
+        default: nil
+        }
+    }
+
     /// The register that a replica is asked about.
     fileprivate var registerKey: Key? {
         switch self {
@@ -295,6 +303,7 @@ extension RegisterReplica {
 
     /// Another ring is in force: this node may own other keys.
     mutating func ringChanged(_ context: inout NodeContext) {
+        refusedCopiers = []
         beginTransfer(&context)
     }
 
@@ -303,9 +312,6 @@ extension RegisterReplica {
         if context.store.readOnlyReason == nil {
             coordination.reset()
             transactions.reset()
-        }
-        if promisePeriod.hasEnded(context) {
-            context.promises.rotate(keptMs: context.limits.operationTimeoutMs, nowMs: context.nowMs)
         }
         tickTransfer(&context)
         tickSubscriptions(&context)

@@ -14,11 +14,9 @@ struct PrimaryCalls {
     private var primaries: [PartitionID: (node: NodeID, key: Key)] = [:]
     /// When each partition last took a batch from this node, by the monotonic clock.
     private var publishedMs: [PartitionID: UInt64] = [:]
-    private var period = CachePeriod()
 
     /// Forgets the partitions that are not advancing. Each costs its next call one read.
     mutating func dropUnused(_ context: NodeContext) {
-        guard period.hasEnded(context) else { return }
         let advancing = publishedMs.filter { isAdvancing($0.key, context) }
         (publishedMs, primaries) = (advancing, primaries.filter { advancing[$0.key] != nil })
     }

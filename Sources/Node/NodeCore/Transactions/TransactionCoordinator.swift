@@ -107,9 +107,10 @@ struct TransactionCoordinator {
         startWaiting(&context)
     }
 
+    mutating func dropUnusedPrimaries(_ context: NodeContext) { primaries.dropUnused(context) }
+
     mutating func tick(_ context: inout NodeContext) {
         upgrade.tick(&context)
-        primaries.dropUnused(context)
         guard !isIdle else { return }
         send(streaks.expire(nowMs: context.nowMs), &context)
         sweep.tick(&context)
