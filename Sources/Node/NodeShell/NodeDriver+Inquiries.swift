@@ -29,9 +29,8 @@ extension NodeDriver {
             connection.send(observer.audited(response), requestID: request, answer: true)
         case .reachRequest(let order):
             let reached = bulk.filter { $0.value.features.contains(.observation) }
-            let others = bulkLinks.filter { reached[$0.key] == nil }.map { node, link in
-                let reason =
-                    bulk[node] == nil ? link.lastFailure?.reason ?? "it is being connected" : "it runs an older version"
+            let others = links.nodes.filter { reached[$0] == nil }.map { node in
+                let reason = bulk[node] == nil ? links.bulkFailure(of: node) : "it runs an older version"
                 return Reach.Peer(node: node, roundTripUs: nil, failure: reason)
             }
             observer.ping(reached, unreached: others, waitMs: order.waitMs) { reach in
@@ -46,9 +45,8 @@ extension NodeDriver {
     /// How this node finds the others.
     private var peerReport: PeerReport {
         let now = SystemClock.now
-        let peers = bulkLinks.sorted { $0.key < $1.key }.map { node, link in
-            let failure = bulk[node] == nil ? link.lastFailure?.reason ?? "it is being connected" : nil
-            return clocks.report(on: node, failure: failure, at: now)
+        let peers = links.nodes.map { node in
+            clocks.report(on: node, failure: bulk[node] == nil ? links.bulkFailure(of: node) : nil, at: now)
         }
         return PeerReport(clockMs: now.wallMs, clockDriftMaxMs: core.limits.clockDriftMaxMs, peers: peers)
     }

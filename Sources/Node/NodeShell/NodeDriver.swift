@@ -43,10 +43,9 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
     private var channelIDs: [ObjectIdentifier: ChannelID] = [:]
     private var nextChannel: UInt64 = 0
 
-    // Outgoing connections: bulk by node, control by address.
-    private(set) var bulkLinks: [NodeID: PeerLink] = [:]
+    let links: PeerLinks
+    /// The open outgoing bulk connections.
     private(set) var bulk: [NodeID: Connection] = [:]
-    private var controlLinks: [String: PeerLink] = [:]
     /// Who answers at the seeds, as the core knows it; of no interest any more once there is a ring.
     private var seedMembers: [NodeID]?
     private var hasRing = false
@@ -74,6 +73,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
         directory = configuration.storage.directory
         revoked = RevokedCertificates(directory: directory, credentials: transport.credentials)
         handshakes = HandshakeFailures(givesUpAfterMs: SystemClock.monotonicMs + configuration.refusedTimeoutMs)
+        links = PeerLinks(transport: transport, eventLoop: eventLoop)
         syncs = SyncStarter(eventLoop: eventLoop, storage: storage)
         unread = UnreadAnswers(bytesMax: configuration.unreadBytesMax, nodeName: configuration.name)
         var random = SystemRandomNumberGenerator()
@@ -101,7 +101,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
         hasRing = core.ring != nil
         if let ignored = core.ring?.ignoredZone(of: transport.identity) { observer.note(.warning, ignored) }
         noteSeeds()
-        core.handle(.member(MemberInfo(identity: transport.identity, state: .alive)), at: now)
+        core.handle(.member(MemberInfo(identity: transport.identity, state: .alive)), at: updateTime())
         tick()
         gossip(.tick)
         ticker = Ticker(eventLoop: eventLoop) { [self] in tickAll() }
@@ -111,7 +111,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
         ) { [self] task in
             guard !isStopped, core.ring == nil else { return task.cancel() }
             let wait = BootstrapWait(transport.identity, expected: core.limits.bootstrapExpect, swim) {
-                self.controlLinks[$0]?.lastFailure?.reason
+                self.links.controlFailure(at: $0)
             }
             observer.note(.info, wait.text)
         }
@@ -128,18 +128,15 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
             for line in storage.takeWarnings() { observer.note(.warning, "\(transport.identity.name) \(line)") }
             if let damage = storage.damage { onFailure?(.storage(.corrupt(damage))) }
             if let refusal = handshakes.fatalRefusal { onFailure?(.refused(refusal)) }
-            if withdrawn.isDue(nowMs: nowMs) {
-                reviewCredentials(nowMs: nowMs)
-                for node in departed.due(among: swim.members, ring: core.ring, nowMs: nowMs) { gossip(.forget(node)) }
-            }
+            if withdrawn.isDue(nowMs: nowMs) { reviewCredentials(nowMs: nowMs) }
+            for node in departed.due(among: swim.members, ring: core.ring, nowMs: nowMs) { gossip(.forget(node)) }
         }
         planTick()
     }
 
     /// Closes the connections whose credentials no longer hold, and reads the revoked certificates while a quorum is in reach.
     private func reviewCredentials(nowMs: UInt64) {
-        let open = (Array(channels.values) + bulk.values + controlLinks.values.compactMap(\.connection)).filter(
-            \.isOpen)
+        let open = (Array(channels.values) + bulk.values + links.controlConnections).filter(\.isOpen)
         for (connection, reason) in withdrawn.review(
             open, by: transport.credentials, in: core.ring, as: transport.identity.id, nowMs: nowMs)
         {
@@ -179,7 +176,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
         handle(.leaving)
         tick()
         gossip(.leave)
-        for link in controlLinks.values { link.connection?.flush() }
+        for connection in links.controlConnections { connection.flush() }
         for connection in channels.values where connection.purpose == .client {
             connection.send(.error(goingDown), requestID: .oneWay, answer: false)
             connection.flush()
@@ -210,8 +207,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
         syncs.cancelPause()
         wake.take()?.cancel()
         bootstrapReports.take()?.cancel()
-        for link in bulkLinks.values { link.stop() }
-        for link in controlLinks.values { link.stop() }
+        links.stop()
     }
 
     /// The journal has everything up to `sequence`, and the reader threads may have finished loads.
@@ -219,7 +215,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
         guard !isStopped else { return }
         observer.durable(sequence)
         storage.deliverLoads { id in
-            core.handle(.loaded(id), at: now)
+            core.handle(.loaded(id), at: updateTime())
             perform()
         }
         handle(.durable(sequence))
@@ -227,8 +223,9 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
 
     // MARK: The core
 
-    /// Now, by the time that the node goes by and by the monotonic clock. The core learns first what part of it is in doubt.
-    private var now: NodeTime {
+    /// Reads the clocks for the next input. If the part of the time that is in doubt has changed, this first stores it in the journal
+    /// and hands it to the core.
+    private func updateTime() -> NodeTime {
         let time = clock.now()
         if let ages = clock.takeChangedAges(storingIn: storage) { core.handle(.recordAges(ages), at: time) }
         return time
@@ -252,7 +249,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
 
     private func handle(_ input: NodeInput) {
         guard !isStopped else { return }
-        core.handle(input, at: now)
+        core.handle(input, at: updateTime())
         perform()
         finishTurn()
     }
@@ -340,7 +337,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
         for member in ring.allMembers {
             // The ring keeps the addresses of the time when it was decided.
             let known = swim.members.first { $0.identity.id == member.id }?.identity.address
-            linkBulk(to: member.id, at: known ?? member.address)
+            links.linkBulk(to: member.id, at: known ?? member.address, for: self)
         }
     }
 
@@ -354,7 +351,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
         var found: ForgetRefusal?
         for output in swim.handle(input, nowMs: SystemClock.monotonicMs) {
             switch output {
-            case .send(let address, let bytes): sendGossip(bytes, to: address)
+            case .send(let address, let bytes): links.sendGossip(bytes, to: address, for: self)
             case .changed(let member, let previous): changed(member, from: previous)
             case .conflict(let line): observer.note(.error, line)
             case .forgotten(let member): forgotten(member)
@@ -375,28 +372,12 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
     }
 
     private func tickMembership() {
-        if let member = swim.memberToVerify, let link = controlLinks[member.address], link.isRefused {
+        if let member = swim.memberToVerify, links.isRefused(at: member.address) {
             gossip(.connectionRefused(member.id))
             // The link's growing pauses would let the evidence outlive a short outage.
-            link.tryNow()
+            links.retryControl(at: member.address)
         }
         gossip(.tick)
-    }
-
-    private func sendGossip(_ bytes: [UInt8], to address: String) {
-        let link =
-            controlLinks[address]
-            ?? {
-                let link = PeerLink(
-                    address: address, purpose: .control, configuration: transport, delegate: self, eventLoop: eventLoop)
-                controlLinks[address] = link
-                link.start()
-                return link
-            }()
-        let features = MembershipMessage.requiredFeatures(of: bytes)
-        guard let connection = link.connection, connection.features.contains(features) else { return }
-        connection.send(.gossip(bytes), requestID: .oneWay, answer: false)
-        connection.flush()
     }
 
     private func changed(_ member: MembershipMember, from previous: MemberState?) {
@@ -410,7 +391,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
         if member.identity.role == .node, member.identity.id != transport.identity.id {
             clocks.know(member.identity.id, at: SystemClock.now)
             if previous == nil || member.state == .alive {
-                linkBulk(to: member.identity.id, at: member.identity.address)
+                links.linkBulk(to: member.identity.id, at: member.identity.address, for: self)
             }
             rememberPeers()
         }
@@ -426,11 +407,11 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
             "\(identity.name) (\(identity.id)) at \(identity.address), \(member.state), is removed from the members")
         census.forget(identity.id)
         memberNews.forget(identity.id)
-        bulkLinks.removeValue(forKey: identity.id)?.stop()
+        links.unlinkBulk(to: identity.id)
         clocks.forget(identity.id)
         // Another member may have its address now.
         if !swim.members.contains(where: { $0.identity.address == identity.address }) {
-            controlLinks.removeValue(forKey: identity.address)?.stop()
+            links.unlinkControl(at: identity.address)
         }
         rememberPeers()
         handle(.forgotten(identity.id))
@@ -447,25 +428,6 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
     }
 
     // MARK: Connections
-
-    private func linkBulk(to node: NodeID, at address: String) {
-        guard node != transport.identity.id else { return }
-        if let link = bulkLinks[node] {
-            guard link.address != address else { return link.tryNow() }
-            link.stop()
-        }
-        let link = PeerLink(
-            address: address, purpose: .bulk, configuration: transport, delegate: self, eventLoop: eventLoop)
-        bulkLinks[node] = link
-        link.start()
-    }
-
-    /// A node that has connected, or was connected to, can be reached: whatever else leads to it is tried at once.
-    private func tryLinks(to node: PeerIdentity) {
-        guard node.role == .node else { return }
-        controlLinks[node.address]?.tryNow()
-        bulkLinks[node.id]?.tryNow()
-    }
 
     func stamp() -> (time: HybridTime, epoch: Epoch) { core.stamp() }
 
@@ -484,15 +446,15 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
         traffic.opened(connection)
         census.record(connection)
         if connection.purpose == .bulk { census.save(ring: core.ring, own: transport.identity.id, to: storage) }
-        tryLinks(to: connection.peer)
+        links.retry(connection.peer)
         if connection.purpose == .bulk { handle(.peerFeatures(connection.peer.id, connection.features)) }
         switch (connection.purpose, connection.isOutgoing) {
         case (.control, let isOutgoing):
             handshakes.recordSuccess(with: connection.remoteAddress)
-            let dialled = isOutgoing ? controlLinks.first { $0.value.connection === connection }?.key : nil
+            let dialled = isOutgoing ? links.dialledAddress(of: connection) : nil
             gossip(.connected(connection.peer, address: dialled ?? connection.peer.address))
         case (.bulk, true):
-            guard bulkLinks[connection.peer.id]?.connection === connection else {
+            guard links.leadsToItsNode(connection) else {
                 return connection.close(.local("\(connection.peer.name) answers at another node's address"))
             }
             bulk[connection.peer.id] = connection
@@ -515,11 +477,11 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
         let (peer, written) = (connection.peer.id, storage.latest)
         if last.flags.contains(.answer) {
             observer.begin(answers: frames, of: peer, &core)
-            core.handle(.answers(from: peer, frames), at: now)
+            core.handle(.answers(from: peer, frames), at: updateTime())
         } else if let channel = channelIDs[ObjectIdentifier(connection)] {
             prefetcher.prefetch(for: frames, from: storage)
             observer.begin(requests: frames, on: channel, from: connection)
-            core.handle(.requests(channel, peer: peer, frames), at: now)
+            core.handle(.requests(channel, peer: peer, frames), at: updateTime())
         }
         if storage.latest != written { observer.wrote(upTo: storage.latest) }
         perform()
@@ -541,7 +503,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
             if case .pong = frame.message { return observer.ponged(peer, frame.header.requestID) }
             if clock.receive(frame, on: connection) { return }
             observer.begin(answerOf: peer, frame.header.requestID, for: core.client(of: frame.header.requestID))
-            core.handle(.answer(from: peer, frame.header, frame.message), at: now)
+            core.handle(.answer(from: peer, frame.header, frame.message), at: updateTime())
         } else if isDraining, connection.purpose == .client {
             connection.send(.error(goingDown), requestID: frame.header.requestID, answer: true)
         } else {
@@ -549,7 +511,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
             if answer(frame, on: connection) { return }
             guard let channel = channelIDs[ObjectIdentifier(connection)] else { return }
             observer.begin(channel, peer, frame)
-            core.handle(.request(channel, peer: peer, frame.header, frame.message), at: now)
+            core.handle(.request(channel, peer: peer, frame.header, frame.message), at: updateTime())
         }
         if storage.latest != written { observer.wrote(upTo: storage.latest) }
         perform()

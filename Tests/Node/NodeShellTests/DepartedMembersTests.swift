@@ -28,7 +28,17 @@ struct DepartedMembersTests {
             (nil, 2, []), (before, 3, []), (before, 8, []), (after, 9, []), (after, 10, [2]), (after, 11, [2, 4]),
         ]
         for (ring, hour, expected) in steps {
-            #expect(departed.due(among: members, ring: ring, nowMs: hour * hourMs).map(\.rawValue) == expected)
+            let due = departed.due(among: members, ring: ring, nowMs: hour * hourMs)
+            #expect(due.map(\.rawValue) == expected)
+        }
+    }
+
+    @Test func `the members are reviewed once a second`() {
+        var departed = DepartedMembers()
+        let steps: [(UInt64, Int)] = [(0, 0), (hourMs, 1), (hourMs + 999, 0), (hourMs + 1_000, 1)]
+        for (nowMs, count) in steps {
+            let due = departed.due(among: [member(2, .dead)], ring: ring(Epoch(1), of: 1), nowMs: nowMs)
+            #expect(due.count == count)
         }
     }
 }
