@@ -1,6 +1,7 @@
 """Writes and checks what release 0.5.0 added: narrow grants, a rotated token, sessions, a revoked certificate, leads of the time of day,
 log cuts, a restored topic and scheduled backups. It also leaves partitions whose min_in_sync dates from a ring of one node."""
 
+import contextlib
 import json
 import re
 import time
@@ -8,12 +9,14 @@ import urllib.request
 from datetime import datetime
 
 from fourth_release_data import call_sqs
-from programs import WAIT_SECONDS, eventually
+from programs import WAIT_SECONDS, eventually, wire_client
 from third_release_data import read_records, read_values, receive
 
 # What the fixture holds beside the nodes and the backup. The authority's key is not kept.
 FOLDERS = ("tls-host", "tls-valid", "tls-revoked", "scheduled")
 TLS_FLAGS = ("--tls", "tls-host", "--tls-optional")
+# The next change forgets a lead that is still on probation.
+LEAP_FLAGS = ("--clock-leap-wait", "5s")
 GRANTS = ("publish:topic:team.in", "manage:topic:team.own*", "view:topic:cut", "view:queue:cut", "manage:queue:team")
 # The topics that are created on one node, with their replication factors. A majority of either is 2.
 GROWN_TOPICS = {"grown": 3, "grown-pair": 2}
@@ -71,8 +74,13 @@ def grow_ring(programs, start_node, seeds):
         eventually(f"{name} joins the ring", lambda name=name: [programs.output("ring", "add", name, "--wait", "--seeds", seeds)])
 
 
+def read_clocks(seeds):
+    client = wire_client(seeds)
+    return client.ask(lambda: list(client.addresses), "timeRequest", {})
+
+
 def write_leads(programs, gateway, seeds, clock):
-    """Leaves two records whose append times need different leads."""
+    """Leaves two records whose append times need different leads. The nodes need `LEAP_FLAGS`."""
     gateway.call("PUT", "/topics/dated", {"partitions": 1})
     for ahead_seconds in (-1800, 0):
         clock.set(ahead_seconds)
@@ -82,29 +90,38 @@ def write_leads(programs, gateway, seeds, clock):
             return abs(expiry.timestamp() - time.time() - ahead_seconds) < 60
 
         eventually("the time of day follows the clocks", has_moved)
-        programs.output("clock", "confirm", "--seeds", seeds)
+        eventually("the lead has outlasted its probation", lambda: (reading := read_clocks(seeds))["time_ms"] >= reading["leads"]["settles_ms"])
         assert publish(gateway, "dated", ahead_seconds)[0] == 200
     earlier, later = (datetime.fromisoformat(record["timestamp"]) for record in read_records(gateway, "dated"))
     assert 1800 <= (later - earlier).total_seconds() < 1900, (earlier, later)
+    assert len(read_clocks(seeds)["leads"]["periods"]) >= 2, read_clocks(seeds)
+
+
+@contextlib.contextmanager
+def losing_records(programs, gateway, seeds, start_node, topic):
+    """An unclean election loses what is published meanwhile. The topic has one partition, two replicas and a min_in_sync of 1."""
+    primary, follower = in_sync(gateway, topic, 2)
+    programs.kill(follower)
+    in_sync(gateway, topic, 1)
+    yield
+    programs.kill(primary)
+    start_node(follower, founders=None)
+    eventually("the follower is elected", lambda: programs.output("topic", "elect", topic, "0", "--node", follower, "--unclean", "--seeds", seeds))
+    start_node(primary, founders=None)
+    in_sync(gateway, topic, 2)
 
 
 def write_cut(programs, gateway, seeds, start_node):
     """Loses two records in an unclean election. Both queues have received them, and only `cut` has received since. Returns a void receipt."""
     gateway.call("PUT", "/topics/cut", {"partitions": 1, "replication_factor": 2, "min_in_sync": 1})
-    primary, follower = in_sync(gateway, "cut", 2)
-    assert publish(gateway, "cut", "kept")[0] == 200
-    programs.kill(follower)
-    in_sync(gateway, "cut", 1)
-    assert publish(gateway, "cut", "lost 1", "lost 2")[0] == 200
-    for queue in ("cut-idle", "cut"):
-        gateway.call("PUT", f"/queues/{queue}", {"topic": "cut", "ack_wait_sec": 43200})
-        *finished, void = (message["receipt"] for message in receive(gateway, queue, 3))
-        gateway.call("POST", f"/queues/{queue}/ack", {"receipts": finished})
-    programs.kill(primary)
-    start_node(follower, founders=None)
-    eventually("the follower is elected", lambda: programs.output("topic", "elect", "cut", "0", "--node", follower, "--unclean", "--seeds", seeds))
-    start_node(primary, founders=None)
     in_sync(gateway, "cut", 2)
+    assert publish(gateway, "cut", "kept")[0] == 200
+    with losing_records(programs, gateway, seeds, start_node, "cut"):
+        assert publish(gateway, "cut", "lost 1", "lost 2")[0] == 200
+        for queue in ("cut-idle", "cut"):
+            gateway.call("PUT", f"/queues/{queue}", {"topic": "cut", "ack_wait_sec": 43200})
+            *finished, void = (message["receipt"] for message in receive(gateway, queue, 3))
+            gateway.call("POST", f"/queues/{queue}/ack", {"receipts": finished})
     assert publish(gateway, "cut", "new 1")[0] == 200
     gateway.call("POST", "/queues/cut/ack", {"receipts": [receive(gateway, "cut", 1)[0]["receipt"]]})
     assert publish(gateway, "cut", "new 2")[0] == 200
@@ -199,14 +216,14 @@ def require_queues_follow_cut(gateway, void_receipt):
     assert gateway.get("/queues/cut")["in_flight"] == 1, "the receipt of a lost record has settled its successor"
 
 
-def require_minimum_is_corrected(programs, gateway):
+def require_minimum_is_corrected(programs, gateway, is_stored_right):
     """Kills a node. Release 0.5.0 then acknowledges a record that only the primary has."""
 
     def is_stored(topic):
         pattern = rf"min_in_sync changed from 1 to 2 for .*\b{topic}(?!-)"
         return any(re.search(pattern, log.read_text()) for log in programs.folder.glob("n?.log"))
 
-    eventually("the primaries have stored a majority", lambda: all(map(is_stored, GROWN_TOPICS)))
+    eventually("the primaries have stored a majority", lambda: is_stored_right or all(map(is_stored, GROWN_TOPICS)))
     _, follower = in_sync(gateway, "grown-pair", 2)
     in_sync(gateway, "grown", 3)
     programs.kill(follower)
@@ -216,7 +233,7 @@ def require_minimum_is_corrected(programs, gateway):
     assert status == 503 and "2 in-sync replicas are needed" in response["detail"], (status, response)
 
 
-def require_work_goes_on(programs, gateway, seeds, stored, is_restored):
+def require_work_goes_on(programs, gateway, seeds, stored, is_restored, has_right_minimum):
     require_grants_hold(gateway, stored["team"])
     require_certificate_is_revoked(programs, seeds)
     require_queues_follow_cut(gateway, stored["void_receipt"])
@@ -228,4 +245,4 @@ def require_work_goes_on(programs, gateway, seeds, stored, is_restored):
         assert [role(gateway, session) for session in stored["sessions"]] == ["operator", None]
         metrics = eventually("the gateway reports the backups", lambda: backup_metrics(gateway))
         assert metrics["interval"] == BACKUP_INTERVAL_SECONDS and max(metrics["age"], metrics["copy_age"]) < 1800, metrics
-        require_minimum_is_corrected(programs, gateway)
+        require_minimum_is_corrected(programs, gateway, has_right_minimum)

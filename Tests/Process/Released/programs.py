@@ -18,6 +18,14 @@ from launcher import free_port
 WAIT_SECONDS = 90
 
 
+def wire_client(seeds):
+    """Returns the specification's client, which also reaches system keys and the nodes' clocks."""
+    sys.path.append(str(Path(__file__).resolve().parents[3] / "proto-spec"))
+    import stormo_client
+
+    return stormo_client.Client(seeds.split(","))
+
+
 def eventually(what, condition):
     """Returns the first true result of `condition`. Network errors and failed assertions count as "not yet"."""
     deadline = time.monotonic() + WAIT_SECONDS

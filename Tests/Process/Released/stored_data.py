@@ -19,6 +19,7 @@ from pathlib import Path
 import fifth_release_data
 import fourth_release_data
 import later_data
+import sixth_release_data
 import third_release_data
 from programs import Programs, eventually, free_port
 
@@ -231,8 +232,12 @@ def main(way, binary, fixture):
             fourth_release_data.require_work_goes_on(gateway, stored["fourth"], is_restored=way != "open")
         if "later" in stored:
             later_data.require_work_goes_on(gateway, stored["later"])
+        if "sixth" in stored:
+            sixth_release_data.require_work_goes_on(gateway, stored["sixth"])
         if "fifth" in stored:
-            fifth_release_data.require_work_goes_on(programs, gateway, seeds, stored["fifth"], is_restored=way != "open")
+            fifth_release_data.require_work_goes_on(programs, gateway, seeds, stored["fifth"], is_restored=way != "open", has_right_minimum="sixth" in stored)
+        if "sixth" in stored and way == "open":
+            sixth_release_data.require_floor_has_risen(programs, seeds, stored["sixth"]["floors"], lambda node: start_node(programs, node, *flags))
         records = sum(len(p["records"]) for topic in expected["topics"].values() for p in topic["partitions"])
         print(f"{len(expected['keys'])} keys, {records} records and {len(expected['groups'])} groups are as stored")
 

@@ -18,6 +18,7 @@ from pathlib import Path
 import fifth_release_data
 import fourth_release_data
 import later_data
+import sixth_release_data
 import third_release_data
 from programs import Programs, eventually
 from stored_data import (
@@ -154,7 +155,8 @@ def main(binary, destination):
 
         def start(node, founders):
             sizes = ("--memtable-bytes", "128KiB", "--journal-segment-bytes", "128KiB")
-            start_node(programs, node, *sizes, *fifth_release_data.TLS_FLAGS, founders=founders, **clock.variables)
+            flags = (*sizes, *fifth_release_data.TLS_FLAGS, *fifth_release_data.LEAP_FLAGS)
+            start_node(programs, node, *flags, founders=founders, **clock.variables)
 
         fifth_release_data.issue_certificates(programs)
         fifth_release_data.grow_ring(programs, start, SEEDS)
@@ -163,6 +165,7 @@ def main(binary, destination):
         gateway.get("/ready")
         fifth_release_data.write_leads(programs, gateway, SEEDS, clock)
         fifth = fifth_release_data.write(programs, gateway, SEEDS, start)
+        sixth = sixth_release_data.write(programs, gateway, SEEDS, start)
         celery = celery_data.write(gateway)
         accounts = write_accounts(programs)
         write_keys(gateway)
@@ -176,10 +179,13 @@ def main(binary, destination):
         fourth = fourth_release_data.write(programs, gateway, SEEDS)
         # The fleet comes last, because a vehicle loses its mission after 30 s of silence.
         write_fleet(gateway)
-        paths = [*APPLICATION_PATHS, *later["paths"], *third["paths"], *fourth["paths"], *celery["paths"], *fourth_release_data.write_fleet(gateway)]
+        paths = [*APPLICATION_PATHS, *later["paths"], *third["paths"], *fourth["paths"], *sixth["paths"], *celery["paths"]]
+        paths += fourth_release_data.write_fleet(gateway)
         programs.stop(*agents)
         fourth |= fourth_release_data.write_last(programs, gateway, SEEDS)
         fill_memtables(gateway)
+        # The next backup stores only its changes from this one.
+        programs.output("backup", "save", "backups", "--seeds", SEEDS)
         write_last_changes(programs, gateway)
         expected = snapshot(programs, gateway, SEEDS, accounts, paths)
         changes = list(differences(expected, snapshot(programs, gateway, SEEDS, accounts, paths), drift_seconds=1))
@@ -190,8 +196,12 @@ def main(binary, destination):
         third_release_data.require_work_is_unfinished(gateway)
         programs.kill(*programs.running)
         require_content_in_every_layer(folder)
+        sixth_release_data.require_layers(folder / "backups")
+        sixth["floors"] = {node: sixth_release_data.read_floor(folder / node) for node in NODES}
+        assert any(sixth["floors"].values()), "no node has a floor of promises"
 
-        stored = {"accounts": accounts, "later": later, "third": third, "fourth": fourth, "fifth": fifth, "celery": celery, "snapshot": expected}
+        stored = {"accounts": accounts, "later": later, "third": third, "fourth": fourth, "fifth": fifth, "sixth": sixth}
+        stored |= {"celery": celery, "snapshot": expected}
         (folder / "expected.json").write_text(json.dumps(stored, indent=1))
         destination.mkdir(parents=True, exist_ok=True)
         (destination / "written-at").write_text(f"{int(time.time()) + 1}\n")
