@@ -4,7 +4,7 @@ import PackageDescription
 let package = Package(
     name: "examples",
     dependencies: [
-        .package(url: "https://example.org/stormo.git", revision: "d30dd60036dde1838cb5c5491f2e46034e1c3729")
+        .package(url: "https://example.org/stormo.git", revision: "cd83ecf4b0667ae1830f3ebc5b015ec8e89f0c71")
     ],
     targets: [
         .executableTarget(
