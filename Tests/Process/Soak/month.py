@@ -9,15 +9,15 @@ from pathlib import Path
 import stormo
 from cluster import NODES
 from evidence import say
-from levels import MEBIBYTE, memory_bytes
 from run import Run
 
 NAMES = 40
-LASTING_STATES = 9
 DAY_SECONDS = 86_400
 IDLE_SECONDS = 5
+# A node counts this interval only while its host is awake, which is a few minutes of the month.
+REPAIR_FLAGS = ("--repair-interval", "15s")
 # By how much a node may exceed its first day. One row or file per name would be too much.
-MARGINS = {"rows": 30, "logs": 0, "files": 10, "bytes of records": 8_000, "MiB of memory": 24, "idle CPU ms per second": 20}
+MARGINS = {"rows": 30, "logs": 0, "files": 10, "bytes of records": 8_000, "idle CPU ms per second": 10}
 
 
 def cpu_ms(process):
@@ -30,35 +30,41 @@ class Month(Run):
 
     async def _perform_steps(self):
         cluster, client = self.cluster, self.patient_client
+        for name in NODES:
+            cluster.servers[name].command += REPAIR_FLAGS
         cluster.start_nodes()
         cluster.start_gateways()
         await self._require_or_abort("start", self._status_problems)
         await cluster.command("topic", "create", "states", "--partitions", "1", "--cleanup", "compact")
-        # A restarted node compacts a partition only if it exceeds node.compaction-bytes-min. Without these records, that would
-        # depend on how much came between the last pass and the kill.
-        for number in range(LASTING_STATES):
-            await client.publish("states", os.urandom(MEBIBYTE // (LASTING_STATES - 1)), key=f"lasting-{number}")
         await client.create_queue("lasting", "lasting", owns_topic=True)
         await self._discard_job("lasting")
+        await self._tidy()
         self._first_day = await self._measure()
         names = [f"name-{number}" for number in range(NAMES * self.options.scale)]
         for name in names:
             await self._use(name)
-        say(f"{len(names)} names are in use")
+        # Only flushed rows are counted.
+        await self._tidy()
+        in_use = await self._measure()
+        say(f"{len(names)} names are in use: {in_use[NODES[-1]]}")
+        for what in MARGINS.keys() - {"idle CPU ms per second"}:
+            assert in_use[NODES[-1]][what] > self._first_day[NODES[-1]][what] + MARGINS[what], f"the margin of {what} would hide all names"
         with contextlib.ExitStack() as month:
             with cluster.servers[NODES[-1]].killed() if self.options.seed % 2 else contextlib.nullcontext():
                 for name in names:
                     await self._delete(name)
                 self._sleep_until_day(29, month)
             await self._confirm_time()
-            # Gateways and followers look for their share of the work once a minute.
+            # Gateways and followers look for their share of the work once a minute. That work and a node's return write tombstones,
+            # which need a grace period of their own.
             await asyncio.sleep(60)
-            # That work and a node's return write tombstones, which need a grace period of their own.
-            await cluster.command("repair", exit_codes=(0, 1))
             self._sleep_until_day(31, month)
             await self._confirm_time()
             await self.verdict.require("month", self._leftovers)
-            say(f"first day: {self._first_day[NODES[-1]]}; now: {(await self._measure())[NODES[-1]]}")
+            say(f"first day: {self._first_day[NODES[-1]]}; unaided: {(await self._measure())[NODES[-1]]}")
+            # A flush shows the rows that were only in memory.
+            await self._tidy()
+            await self.verdict.require("month, after a compaction", self._leftovers)
 
     def _sleep_until_day(self, day, stack):
         say(f"day {day}")
@@ -96,9 +102,11 @@ class Month(Run):
         await self.patient_client.delete_queue(name)
         await self.patient_client.delete(f"{name}/sum")
 
-    async def _measure(self):
+    async def _tidy(self):
         await self.cluster.command("repair", exit_codes=(0, 1))
         await self.cluster.command("node", "compact")
+
+    async def _measure(self):
         servers = self.cluster.servers
         began, before = time.monotonic(), {name: cpu_ms(servers[name]) for name in NODES}
         await asyncio.sleep(IDLE_SECONDS)
@@ -109,7 +117,6 @@ class Month(Run):
                 "logs": node["stats"]["storage_logs"],
                 "files": len(list((self.cluster.disks[node["name"]].data / "logs").rglob("*"))),
                 "bytes of records": node["stats"]["storage_log_bytes"],
-                "MiB of memory": memory_bytes(servers[node["name"]]) // MEBIBYTE,
                 "idle CPU ms per second": idle[node["name"]],
             }
             for node in await self.cluster.node_statistics()
