@@ -10,11 +10,16 @@ import signal
 import socket
 import struct
 import subprocess
+import sys
 import urllib.request
 from pathlib import Path
 
+sys.path.append(str(Path(__file__).resolve().parents[2] / "Support"))
+import launcher
+
 FOLDER = Path(__file__).resolve().parent
 PROJECT = FOLDER.parents[2]
+PACKAGE = PROJECT / "clients/python/src"
 TOKEN = "the-token-of-the-soak-test"
 NODES, GATEWAYS = ("n1", "n2", "n3"), ("g1", "g2")
 COMMAND_SECONDS_MAX = 120
@@ -30,33 +35,17 @@ class CommandFailed(Exception):
     pass
 
 
-class Process:
+class Process(launcher.Process):
     """A program that runs unless a fault keeps it down. Faults may overlap."""
 
     def __init__(self, name, folder, command, **variables):
-        self.name, self.log = name, folder / f"{name}.log"
-        self._command, self._environment = command, {**os.environ, **variables}
-        self._child = None
-        self._kills = 0
-
-    @property
-    def pid(self):
-        return self._child.pid
-
-    @property
-    def exit_code(self):
-        """None unless the process has ended by itself."""
-        return self._child and self._child.poll()
-
-    def start(self):
-        with self.log.open("a") as log:
-            self._child = subprocess.Popen(self._command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=self._environment)
+        super().__init__(command, folder / f"{name}.log", env=os.environ | variables)
+        self.name, self._kills = name, 0
 
     def kill(self):
-        if self._child:
-            self._child.kill()
-            self._child.wait()
-        self._child = None
+        """Afterwards `exit_code` is None, so it tells only of a process that has ended by itself."""
+        super().kill()
+        self.child = None
 
     @contextlib.contextmanager
     def killed(self):
@@ -69,7 +58,7 @@ class Process:
 
     @contextlib.contextmanager
     def paused(self):
-        if child := self._child:
+        if child := self.child:
             child.send_signal(signal.SIGSTOP)
         yield
         if child:
@@ -133,23 +122,24 @@ class Cluster:
     """Nodes, two gateways and HAProxy at the addresses 127.0.`subnet`.x. The caller starts them."""
 
     def __init__(self, program, folder, subnet, nodes, disk_mebibytes):
-        self.folder, self._program = folder, program
+        self.folder, self.program = folder, program
         # How often all hosts were off without their clocks showing it. Durations do not count that time.
         self.unnoticed_outages = 0
         folder.mkdir()
         compiler = shutil.which("cc") or "clang"
         subprocess.run([compiler, "-shared", "-fPIC", "-O1", "-o", folder / "host.so", FOLDER / "host.c"], check=True)
         addresses = {name: f"127.0.{subnet}.{number}" for number, name in enumerate((*nodes, *GATEWAYS), 1)}
-        self._seeds = ["--seeds", ",".join(f"{addresses[name]}:7400" for name in nodes)]
+        seeds = ",".join(f"{addresses[name]}:7400" for name in nodes)
+        self._seeds = ["--seeds", seeds]
         self.disks = {name: Disk(folder / name, disk_mebibytes) for name in nodes}
         self.servers = {}
         for name, address in addresses.items():
-            flags = ["--name", name, "--listen", f"{address}:7400", *self._seeds]
             if name in nodes:
-                flags += ["--data", self.disks[name].data, "--bootstrap-expect", str(len(nodes)), *NODE_FLAGS]
-                self.servers[name] = Server(name, folder, address, [program, "node", *flags])
+                command = launcher.node_command(program, name, f"{address}:7400", seeds, self.disks[name].data, len(nodes))
+                self.servers[name] = Server(name, folder, address, [*command, *NODE_FLAGS])
             else:
-                self.servers[name] = Server(name, folder, address, [program, "gateway", "--sqs", *flags], ADMIN_TOKEN=TOKEN)
+                command = launcher.gateway_command(program, f"{address}:7400", seeds)
+                self.servers[name] = Server(name, folder, address, [*command, "--name", name, "--sqs"], ADMIN_TOKEN=TOKEN)
         front = f"127.0.0.1:{8080 + subnet}"
         self.url = f"http://{front}"
         (folder / "haproxy.cfg").write_text(proxy_configuration(front, [f"{addresses[name]}:7400" for name in GATEWAYS]))
@@ -184,7 +174,7 @@ class Cluster:
 
     async def command(self, *arguments, exit_codes=(0,)):
         """Runs a command of `stormo` against this cluster, and returns its output."""
-        command = ["timeout", "--foreground", "--signal=KILL", str(COMMAND_SECONDS_MAX), self._program, *arguments, *self._seeds]
+        command = ["timeout", "--foreground", "--signal=KILL", str(COMMAND_SECONDS_MAX), self.program, *arguments, *self._seeds]
         result = await asyncio.to_thread(subprocess.run, command, capture_output=True, text=True, check=False)
         if result.returncode not in exit_codes:
             raise CommandFailed(f"stormo {' '.join(map(str, arguments))} ended with {result.returncode}: {result.stderr.strip()}")

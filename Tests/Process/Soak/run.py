@@ -46,7 +46,7 @@ class Run:
         self.options, self._folder = options, folder
         self.tempo = Tempo()
         self.verdict, self.log = Verdict(self.tempo), logging.getLogger("soak")
-        self.cluster = self._make_cluster("cluster", 1, NODES)
+        self.cluster = self._make_cluster(options.upgrade_from or options.program, "cluster", 1, NODES)
         self.client = stormo.AsyncClient(self.cluster.url, token=TOKEN, timeout=REQUEST_SECONDS)
         self.patient_client = stormo.AsyncClient(self.cluster.url, token=TOKEN, timeout=PATIENCE_SECONDS)
         # The times of day from the start of each round's faults until `status` was in order again.
@@ -56,9 +56,9 @@ class Run:
         self.burst = asyncio.Event()
         self._loads = {name: load(self) for name, load in LOADS.items() if name in options.loads}
 
-    def _make_cluster(self, name, subnet, nodes):
+    def _make_cluster(self, program, name, subnet, nodes):
         mebibytes = 128 + self.options.seconds * self.options.scale // 30
-        return Cluster(self.options.program, self._folder / name, subnet, nodes, mebibytes)
+        return Cluster(program, self._folder / name, subnet, nodes, mebibytes)
 
     async def perform(self):
         tasks = [asyncio.create_task(work) for work in (self._perform_steps(), self._watch_processes(), self.tempo.measure())]
@@ -79,9 +79,7 @@ class Run:
         options, began = self.options, time.monotonic()
         await self._start()
         levels = Levels(self.cluster)
-        rounds = enumerate(draw_rounds(options.seed, options.faults), 1)
-        for number, faults in itertools.islice(rounds, options.first_round - 1, max(1, options.seconds // ROUND_SECONDS)):
-            await asyncio.gather(self._perform_round(f"round {number}", faults), asyncio.sleep(ROUND_SECONDS))
+        await self._disturb()
         load_seconds = (time.monotonic() - began) * options.scale
         await asyncio.gather(*map(self._check_results, self._loads.values()))
         for worker in self.cluster.workers:
@@ -90,9 +88,15 @@ class Run:
             return
         await levels.delete_data(self.patient_client)
         if backups := self._loads.get("backups"):
-            await backups.check_whole_restore(self._make_cluster("restored", 2, NODES[:1]))
+            await backups.check_whole_restore(self._make_cluster(options.program, "restored", 2, NODES[:1]))
         await self.verdict.require("levels", functools.partial(levels.problems, load_seconds))
         say(levels.summary())
+
+    async def _disturb(self):
+        options = self.options
+        rounds = enumerate(draw_rounds(options.seed, options.faults), 1)
+        for number, faults in itertools.islice(rounds, options.first_round - 1, max(1, options.seconds // ROUND_SECONDS)):
+            await asyncio.gather(self._perform_round(f"round {number}", faults), asyncio.sleep(ROUND_SECONDS))
 
     async def _start(self):
         cluster = self.cluster
@@ -104,10 +108,13 @@ class Run:
             await load.start(self.patient_client)
         if queues := [name for name in self._loads if name in WORK]:
             command = [sys.executable, "-B", FOLDER / "worker.py", cluster.url, cluster.folder, *queues]
-            cluster.workers += [Process(f"worker-{number}", cluster.folder, command) for number in (1, 2)]
+            cluster.workers += [Process(f"worker-{number}", cluster.folder, command, **self._worker_variables(number)) for number in (1, 2)]
         for worker in cluster.workers:
             worker.start()
         await self._require_or_abort("start", functools.partial(self._stalled_work, 0))
+
+    def _worker_variables(self, number):
+        return {}
 
     async def _perform_round(self, title, faults):
         for fault in faults.faults:

@@ -11,20 +11,22 @@ import random
 import shutil
 import subprocess
 import sys
+import tarfile
 import tempfile
 import time
 import traceback
 from pathlib import Path
 
-from cluster import PROJECT
+from cluster import PACKAGE, PROJECT
 
-PACKAGE = str(PROJECT / "clients/python/src")
-sys.path.insert(0, PACKAGE)
+# Within its namespaces, a run has the package that `run_isolated` has chosen.
+sys.path.insert(0, os.environ["PYTHONPATH"] if "SOAK_FOLDER" in os.environ else str(PACKAGE))
 
 from evidence import say
 from faults import KINDS
 from month import Month
 from run import LOADS, ROUND_SECONDS, Run
+from upgrade import Upgrade
 
 TOOLS = {"haproxy": "haproxy", "nft": "nftables", "ip": "iproute2", "unshare": "util-linux"}
 
@@ -44,11 +46,14 @@ def parse_options():
     parser.add_argument("--faults", nargs="+", choices=KINDS, default=list(KINDS), metavar="KIND", help=", ".join(KINDS))
     parser.add_argument("--loads", nargs="+", choices=LOADS, default=list(LOADS), metavar="LOAD", help=", ".join(LOADS))
     parser.add_argument("--scale", type=positive, default=1, help="multiplies the records, jobs and timers of each request")
-    parser.add_argument("--month", action="store_true", help="instead of faults, checks what deleted data leaves after a month")
+    instead = parser.add_mutually_exclusive_group()
+    instead.add_argument("--month", action="store_true", help="instead of faults, checks what deleted data leaves after a month")
+    instead.add_argument("--upgrade-from", type=os.path.abspath, metavar="PROGRAM", help="instead of faults, upgrades from a release")
     options = parser.parse_args()
     options.faults = list(dict.fromkeys(options.faults))
-    if not os.access(options.program, os.X_OK):
-        parser.error(f"{options.program} is not a program")
+    for program in filter(None, (options.program, options.upgrade_from)):
+        if not os.access(program, os.X_OK):
+            parser.error(f"{program} is not a program")
     if "backups" in options.loads and "transfers" not in options.loads:
         parser.error("the load backups needs the load transfers")
     if options.first_round > max(1, options.seconds // ROUND_SECONDS):
@@ -56,7 +61,17 @@ def parse_options():
     return options
 
 
-def run_isolated():
+def unpack_package(program, folder):
+    """Returns the sources of the Python package that was released with a program."""
+    version = subprocess.check_output([program, "--version"], text=True).strip().partition("+")[0]
+    if not (path := PROJECT / f"Tests/Process/Released/{version}/clients.tar.xz").exists():
+        sys.exit(f"{program} is version {version}, whose packages are not in {path}")
+    with tarfile.open(path) as archive:
+        archive.extractall(Path(folder, version))
+    return Path(folder, version, PACKAGE.relative_to(PROJECT))
+
+
+def run_isolated(options):
     """Runs this script again in namespaces of its own, so that no process, mount or packet filter outlasts it or meets another run."""
     path = f"{os.environ.get('PATH', os.defpath)}:/usr/sbin:/sbin"
     if missing := [package for tool, package in TOOLS.items() if not shutil.which(tool, path=path)]:
@@ -64,7 +79,8 @@ def run_isolated():
     folder = tempfile.mkdtemp(prefix="stormo-soak-")
     namespaces = ["--net", "--pid", "--mount-proc", "--kill-child", *(["--map-root-user"] if os.geteuid() else [])]
     command = ["setpriv", "--pdeathsig", "KILL", "unshare", *namespaces, sys.executable, "-B", *sys.argv]
-    environment = {"PATH": path, "HOME": folder, "PYTHONPATH": PACKAGE, "TZ": "UTC", "SOAK_FOLDER": folder}
+    package = unpack_package(options.upgrade_from, folder) if options.upgrade_from else PACKAGE
+    environment = {"PATH": path, "HOME": folder, "PYTHONPATH": str(package), "TZ": "UTC", "SOAK_FOLDER": folder}
     environment["AWS_EC2_METADATA_DISABLED"] = "true"
     if subprocess.run(command, env=environment, check=False).returncode != 0:
         sys.exit(f"verdict: FAILED; the logs and the nodes' data are in {folder}")
@@ -74,7 +90,7 @@ def run_isolated():
 
 async def perform(options, folder):
     say(f"seed {options.seed}")
-    run, began = (Month if options.month else Run)(options, folder), time.monotonic()
+    run, began = (Month if options.month else Upgrade if options.upgrade_from else Run)(options, folder), time.monotonic()
     try:
         await run.perform()
     except Exception:  # noqa: BLE001 (the data is kept after any failure)
@@ -92,7 +108,7 @@ async def perform(options, folder):
 def main():
     options = parse_options()
     if "SOAK_FOLDER" not in os.environ or os.getpid() != 1:
-        return run_isolated()
+        return run_isolated(options)
     folder = Path(os.environ["SOAK_FOLDER"])
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
     logging.basicConfig(filename=folder / "client.log", format="%(asctime)s %(message)s")
