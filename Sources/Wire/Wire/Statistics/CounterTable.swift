@@ -4,6 +4,7 @@
 
     package init() {}
 
+    /// Zero until something is counted.
     @inlinable package subscript(name: Name) -> UInt64 {
         get { values[name.index] }
         set { values[name.index] = newValue }
