@@ -6,7 +6,6 @@ import json
 import shutil
 import sqlite3
 import tempfile
-from pathlib import Path
 
 from fifth_release_data import losing_records, role
 from programs import Programs, eventually, wire_client
