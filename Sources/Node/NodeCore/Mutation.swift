@@ -1,6 +1,8 @@
+import Wire
+
 /// A rule of the protocol that can be broken on purpose, one at a time, in builds made with `MUTANTS`: a simulation must
 /// notice each of them, or the rule is not tested. In every other build nothing can be broken, and the checks cost nothing.
-package enum Mutation: String, CaseIterable, Sendable {
+package enum Mutation: String, BreakableRule {
     // Registers.
     /// A read answers with what it found though a majority does not hold it.
     case readSkipsWriteBack
@@ -70,6 +72,8 @@ package enum Mutation: String, CaseIterable, Sendable {
     case minorityMovesTime, loneNodeSetsTime, loneFloorMovesTime, startIgnoresRunningNodes
     /// The time follows the hosts at a bounded rate, and no leap. The time of day follows a leap, and dated timers once it has lasted.
     case slewIsUnbounded, leapFollowedAtOnce, leapNeverFollowed, timeOfDayStaysAhead, leapStepsTime, startForgetsLead
+    /// A node that missed an operator's confirmation puts the same leap on probation again.
+    case confirmationUndone
     /// The nodes have one time, which never goes back.
     case nodesDriftApart, timeForgetsFloor
     /// The time steps only before a node serves, and retention doubts the step.
@@ -209,6 +213,28 @@ package enum Mutation: String, CaseIterable, Sendable {
     /// No replica takes over from a primary that has withdrawn.
     case withdrawnPrimaryStays
 
+    // Ageing.
+    /// The tombstone of a topic is collected while an absent node still has one of its logs.
+    case tombstoneGoesBeforeLogs
+    /// A stored promise without a cell is dropped before the floor covers it.
+    case droppedPromiseUncovered
+    /// A partition forgets producers without having announced it.
+    case evictionUnreported
+    /// A listing omits dead keys although only a quorum has responded.
+    case liveScanTrustsQuorum
+    /// A replica whose log ends within a gap takes that gap for a conflict.
+    case gapComparedWhole
+
+    // Unequal disks.
+    /// A node does not trail although its disk is slower than the others, or trails although they are as slow.
+    case slowerDiskUnnoticed, trailsWithoutComparing
+    /// A trailing follower stays out of the in-sync set when it is needed, or leaves a minority in it.
+    case trailingFollowerStaysOut, trailingLeavesMinority
+
+    // Promises that move with their keys.
+    /// A new owner lacks the floor that covers unstored promises, or is too old to copy it.
+    case copyWithoutFloor, olderNodeCopiesWithoutFloor
+
     // Backups.
     /// A node acknowledges changes between its pin and the end of the pause.
     case pinDoesNotPause
@@ -248,7 +274,11 @@ package enum Mutation: String, CaseIterable, Sendable {
 
     /// The rules of topics.
     package static let ofLogs = Array(
-        allCases.drop { $0 != .appendedBeforeDurable }.prefix { $0 != .pinDoesNotPause })
+        allCases.drop { $0 != .appendedBeforeDurable }.prefix { $0 != .tombstoneGoesBeforeLogs })
+
+    /// The rules of ageing, unequal disks and moving promises, which only scripts reach.
+    package static let ofDrills = Array(
+        allCases.drop { $0 != .tombstoneGoesBeforeLogs }.prefix { $0 != .pinDoesNotPause })
 
     /// The rules of backups.
     package static let ofBackups = Array(allCases.drop { $0 != .pinDoesNotPause }.prefix { $0 != .groupTokenUnchecked })
@@ -261,22 +291,6 @@ package enum Mutation: String, CaseIterable, Sendable {
         .minorityMovesTime, .loneNodeSetsTime, .loneFloorMovesTime, .startIgnoresRunningNodes, .slewIsUnbounded,
         .leapFollowedAtOnce, .leapStepsTime, .startForgetsLead, .leapNeverFollowed, .timeOfDayStaysAhead,
         .nodesDriftApart, .timeForgetsFloor, .wokenNodeServes, .pausedNodeServes, .lateFloorStepsTime,
-        .outageAgesAtOnce,
-        .withdrawnOutageAges,
+        .outageAgesAtOnce, .withdrawnOutageAges, .confirmationUndone,
     ]
-
-    #if MUTANTS
-        /// The rule that is broken in this task and those that it starts; nil for none.
-        @TaskLocal package static var broken: Mutation?
-    #endif
-
-    /// Whether this rule is broken.
-    @inline(__always)
-    var isOn: Bool {
-        #if MUTANTS
-            Self.broken == self
-        #else
-            false
-        #endif
-    }
 }

@@ -1,5 +1,7 @@
+import Wire
+
 /// A rule of queues that builds with `MUTANTS` can break on purpose, to show that the simulator notices it.
-package enum QueueMutation: String, CaseIterable, Sendable {
+package enum QueueMutation: String, BreakableRule {
     /// Promise 1: an ack also settles the messages before its own.
     case queueAckIsCumulative
     /// Promise 1: a round that changes nothing is answered from the cached state.
@@ -76,18 +78,4 @@ package enum QueueMutation: String, CaseIterable, Sendable {
     case queueRunFreesKey
     /// A message that must go alone is given to the next claim, although the present one has taken its predecessor.
     case queueSuspectSplitsRun
-
-    #if MUTANTS
-        /// The rule that is broken in this task and those that it starts; nil for none.
-        @TaskLocal package static var broken: QueueMutation?
-    #endif
-
-    @inline(__always)
-    var isOn: Bool {
-        #if MUTANTS
-            Self.broken == self
-        #else
-            false
-        #endif
-    }
 }

@@ -7,6 +7,7 @@ import Testing
     @Test func everyRuleHasAScenarioThatNoticesIt() throws {
         let recorded = try RecordedMutants(contentsOf: Fixtures.folder.appending(path: "mutants.csv").path)
         #expect(Set(recorded.seeds.keys) == Set(Mutant.allCases.map(\.name)))
+        #expect(recorded.seeds.count == Mutant.allCases.count, "two rules with one name would be broken together")
     }
 
     @Test func `a catch needs the recorded check to fail and the unmutated seed to pass`() {

@@ -54,7 +54,7 @@ struct DiskComparison {
 
     private mutating func beginIfSlower(_ context: inout NodeContext) {
         let ownUs = context.syncs.quickestUs
-        guard areQuicker(than: ownUs, context), !TransactionMutation.slowerDiskUnnoticed.isOn else {
+        guard areQuicker(than: ownUs, context), !Mutation.slowerDiskUnnoticed.isOn else {
             suspicion = nil
             return
         }
@@ -86,7 +86,7 @@ struct DiskComparison {
             return false
         }
         let quickUsMax = min(ownUs / limits.ratio, ownUs - limits.trailingMarginUs)
-        return TransactionMutation.trailsWithoutComparing.isOn
+        return Mutation.trailsWithoutComparing.isOn
             || context.peersFormQuorum { node in
                 reports.contains { $0.node == node && $0.atMs >= reportedSinceMs && $0.body.syncUs <= quickUsMax }
             }

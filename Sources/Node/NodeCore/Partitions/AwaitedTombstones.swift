@@ -24,6 +24,6 @@ extension PartitionReplicas {
 extension Key {
     /// Whether nodes delete logs when they read this key's tombstone. Its collection needs the word of every member of the ring.
     var endsLogs: Bool {
-        isSystem && [.topic, .partition].contains(SystemKeys(self)) && !TransactionMutation.tombstoneGoesBeforeLogs.isOn
+        isSystem && [.topic, .partition].contains(SystemKeys(self)) && !Mutation.tombstoneGoesBeforeLogs.isOn
     }
 }

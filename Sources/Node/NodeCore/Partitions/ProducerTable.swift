@@ -154,7 +154,7 @@ package struct ProducerTable: Equatable, Sendable {
     /// The latest append time among the producers that a bound has displaced or may soon displace; 0 if there are none.
     /// Half of the table is left to the batches that come between this question and the append that relies on it.
     var displacedMs: UInt64 {
-        let announcedMs = TransactionMutation.evictionUnreported.isOn ? 0 : evictedMs
+        let announcedMs = Mutation.evictionUnreported.isOn ? 0 : evictedMs
         return max(announcedMs, appendedMs(ofRank: WireLimits.producersMax / 2))
     }
 

@@ -64,7 +64,7 @@ package struct ReplicaLog: Hashable, Sendable {
 
     /// Splits the shipped gaps where this log begins, and where it leaves their epoch. It then has all or nothing of each batch.
     func aligned(_ append: Append) -> Append {
-        guard append.batches.contains(where: \.isGap), !TransactionMutation.gapComparedWhole.isOn else { return append }
+        guard append.batches.contains(where: \.isGap), !Mutation.gapComparedWhole.isOn else { return append }
         var aligned = append
         aligned.batches = append.batches.flatMap { batch -> [RecordBatch] in
             let batch = batch.clipped(from: facts.firstOffset)

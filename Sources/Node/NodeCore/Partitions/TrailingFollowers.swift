@@ -7,13 +7,13 @@ extension PartitionReplicas {
     func isSpared(_ node: NodeID, by primary: Primary, _ context: NodeContext) -> Bool {
         let configuration = primary.configuration
         guard context.peers.isTrailing(node), configuration.target.isEmpty else { return false }
-        if TransactionMutation.trailingFollowerStaysOut.isOn { return true }
+        if Mutation.trailingFollowerStaysOut.isOn { return true }
         let quick = primary.followers.count { follower in
             configuration.inSync.contains(LogMember(node: follower.node, logID: follower.logID))
                 && context.peers.isAvailable(follower.node) && !context.peers.isTrailing(follower.node)
                 && keepsUp(follower, primary, context)
         }
-        let majority = TransactionMutation.trailingLeavesMinority.isOn ? 1 : configuration.replicas.count / 2 + 1
+        let majority = Mutation.trailingLeavesMinority.isOn ? 1 : configuration.replicas.count / 2 + 1
         let wanted = primary.topicSettings?.inSyncMinimum(ofReplicas: configuration.replicas.count) ?? 0
         return 1 + quick >= max(primary.inSyncMinimum, wanted, majority)
     }

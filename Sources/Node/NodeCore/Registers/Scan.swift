@@ -34,7 +34,7 @@ extension RegisterCoordinator {
         }
         var answered: UInt64 = 0
         for (index, page) in scanMerge.pages.enumerated() where page != nil { answered |= 1 << index }
-        if progress.omitsDead, answered != operation.asked, !TransactionMutation.liveScanTrustsQuorum.isOn {
+        if progress.omitsDead, answered != operation.asked, !Mutation.liveScanTrustsQuorum.isOn {
             let isOverdue = context.nowMs >= operation.roundStartedMs + context.limits.operationTimeoutMs / 4
             guard isOverdue || answered != operation.answered else { return }
             progress.stopOmitting()

@@ -108,7 +108,7 @@ extension NodeContext {
     /// key. With up to three replicas that is harmless: if two of them hold rival cells, every majority lists the key.
     func needsUpgradeToCopy(_ node: NodeID) -> Bool {
         promises.isUsed && (ring?.replicas ?? 0) > 3 && peers.lacks(.sixthRelease, at: node)
-            && !TransactionMutation.olderNodeCopiesWithoutFloor.isOn
+            && !Mutation.olderNodeCopiesWithoutFloor.isOn
     }
 
     /// Gives a promise from memory, and returns the entry that the reply must wait for. Returns nil if it has to be stored.

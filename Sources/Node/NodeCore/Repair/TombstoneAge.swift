@@ -18,7 +18,7 @@ extension NodeContext {
         guard let highest = old.map(\.state.promised.time).max(), hasRoomForBackgroundWrites, ring?.next == nil,
             isReplicaReady, !peers.includesNode(lacking: .sixthRelease)
         else { return }
-        if !TransactionMutation.droppedPromiseUncovered.isOn { _ = promises.storeFloor(atLeast: highest, in: store) }
+        if !Mutation.droppedPromiseUncovered.isOn { _ = promises.storeFloor(atLeast: highest, in: store) }
         for item in old { gate.wrote(item.key, store.apply(.forget(item.key))) }
     }
 

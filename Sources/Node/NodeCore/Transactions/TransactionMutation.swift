@@ -1,6 +1,8 @@
+import Wire
+
 /// A rule of transactions that builds with `MUTANTS` can break on purpose, to show that the simulator notices it. The groups are
 /// the steps of docs/internals/transactions.md.
-package enum TransactionMutation: String, CaseIterable, Sendable {
+package enum TransactionMutation: String, BreakableRule {
     // Hold.
     case slotReusedWhileCommitted, intentChangesVersion, intentReplacesIntent
     // Plan.
@@ -25,27 +27,9 @@ package enum TransactionMutation: String, CaseIterable, Sendable {
     case scanSkipsHeldTombstone, comparisonIgnoresIntent, hintIgnoresIntent, youngerNeverYields, retryHoldsNoReads
     // Recovery, repair and upgrades.
     case abortSkipsSlot, noSweep, repairDropsIntent, collectorDropsIntent, transferDropsIntent
-    case enabledBeforeAllUpgraded, copyWithoutFloor, olderNodeCopiesWithoutFloor
-    // Collection.
-    case tombstoneGoesBeforeLogs, droppedPromiseUncovered, evictionUnreported, liveScanTrustsQuorum, gapComparedWhole
+    case enabledBeforeAllUpgraded
     // Sick partitions and full disks.
     case commitIgnoresHealth, batchesNeverDeferred, deferredBatchNotStored, barrierIgnored, barrierLiftedUnchecked
     case replayIgnoresDeferred, readBeyondEndUnconfirmed, isolatedPrimaryReportsEnd
     case fullDiskUnreported, fullDiskRefusesCancellations, outcomesUnbudgeted
-    // Unequal disks.
-    case slowerDiskUnnoticed, trailsWithoutComparing, trailingFollowerStaysOut, trailingLeavesMinority
-
-    #if MUTANTS
-        /// The rule that is broken in this task and those that it starts; nil for none.
-        @TaskLocal package static var broken: TransactionMutation?
-    #endif
-
-    @inline(__always)
-    var isOn: Bool {
-        #if MUTANTS
-            Self.broken == self
-        #else
-            false
-        #endif
-    }
 }

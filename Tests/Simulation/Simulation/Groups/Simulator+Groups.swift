@@ -185,7 +185,7 @@ extension Simulator {
             switch lease.found(found, after: attempt) {
             case .written: kept(index, lease, asked)
             case .again: write(index, lease, offset)
-            case .lost where Self.breaks(.groupTokenUnchecked) && found != nil:
+            case .lost where Mutation.groupTokenUnchecked.isOn && found != nil:
                 lease.written(attempt, version: found?.version ?? .zero)
                 write(index, lease, offset)
             case .lost: lost(index, lease)
@@ -203,19 +203,11 @@ extension Simulator {
         }
     }
 
-    private static func breaks(_ mutation: Mutation) -> Bool {
-        #if MUTANTS
-            Mutation.broken == mutation
-        #else
-            false
-        #endif
-    }
-
     // MARK: Holding a partition
 
     private func take(_ index: Int, _ found: Found?) {
         guard var bounds = scenario.groups?.bounds else { return }
-        if Self.breaks(.groupLeaseWithoutMargin) { (bounds.driftMaxMs, bounds.marginMs) = (0, 0) }
+        if Mutation.groupLeaseWithoutMargin.isOn { (bounds.driftMaxMs, bounds.marginMs) = (0, 0) }
         let member = groups.members[index]
         guard
             let attempt = GroupLease.taking(
@@ -226,7 +218,7 @@ extension Simulator {
 
     private func taken(_ index: Int, _ attempt: GroupLease.Attempt, _ version: Ballot, _ asked: GroupRequest) {
         guard var bounds = scenario.groups?.bounds else { return }
-        if Self.breaks(.groupLeaseWithoutMargin) { (bounds.driftMaxMs, bounds.marginMs) = (0, 0) }
+        if Mutation.groupLeaseWithoutMargin.isOn { (bounds.driftMaxMs, bounds.marginMs) = (0, 0) }
         let lease = GroupLease(attempt, version: version, bounds)
         statistics.add(.operations, "partitions taken")
         hold(index, lease)
@@ -246,7 +238,7 @@ extension Simulator {
         if isStormy, groups.members[index].dice.chance(plan.releases) { return release(index, lease) }
         let end = min(plan.records, from + Offset(groups.members[index].dice.pick(1...plan.recordsMax)))
         groups.members[index].state = .handling(lease, from..<max(from, end))
-        if Self.breaks(.groupCommitsFirst), end > from { return write(index, lease, end) }
+        if Mutation.groupCommitsFirst.isOn, end > from { return write(index, lease, end) }
         let pauseMs = groups.members[index].dice.pick(0...plan.handlingMaxMs)
         let renewalMs = lease.renewalAtMs - min(lease.renewalAtMs, cluster.nowMs)
         go(index, inMs: end > from ? pauseMs : max(1, min(renewalMs, plan.pauseMaxMs)))
@@ -263,7 +255,7 @@ extension Simulator {
     private func write(_ index: Int, _ lease: GroupLease, _ offset: Offset?) {
         guard cluster.nowMs < lease.endsAtMs else { return lost(index, lease) }
         var attempt = lease.writing(offset, wallMs: wallMs(of: index), nowMs: cluster.nowMs)
-        if Self.breaks(.groupCommitGoesBack), let offset, offset > 0, groups.members[index].dice.chance(0.3) {
+        if Mutation.groupCommitGoesBack.isOn, let offset, offset > 0, groups.members[index].dice.chance(0.3) {
             var register = attempt.register
             register.offset = offset / 2
             attempt = GroupLease.Attempt(register, if: attempt.condition, sinceMs: attempt.sinceMs)

@@ -305,7 +305,7 @@ extension Simulator {
     }
 
     private func take(_ body: Fetched, from: Offset, _ index: Int) {
-        guard body.epoch >= logs.consumers[index].epoch || ignoresEpochs else {
+        guard body.epoch >= logs.consumers[index].epoch || Mutation.readerIgnoresEpoch.isOn else {
             logs.consumers[index].primary = nil
             return
         }
@@ -318,13 +318,5 @@ extension Simulator {
         logs.consumers[index].epoch = max(logs.consumers[index].epoch, body.epoch)
         logs.consumers[index].watermark = body.highWatermark
         logs.consumers[index].position = max(from, body.firstOffset, body.batches.last?.endOffset ?? 0)
-    }
-
-    private var ignoresEpochs: Bool {
-        #if MUTANTS
-            Mutation.broken == .readerIgnoresEpoch
-        #else
-            false
-        #endif
     }
 }

@@ -19,10 +19,8 @@ struct LeaseBook {
     /// When a holder gives a lease up that was asked for at `sentMs` and granted at `heardMs`: it counts from before it sent
     /// the request, and leaves time for clocks that are ahead.
     private func end(sentMs: UInt64, heardMs: UInt64, ttlMs: UInt64) -> UInt64 {
-        #if MUTANTS
-            if Mutation.broken == .leaseFromReply { return heardMs + ttlMs - min(ttlMs, marginMs) }
-            if Mutation.broken == .leaseWithoutMargin { return sentMs + ttlMs }
-        #endif
+        if Mutation.leaseFromReply.isOn { return heardMs + ttlMs - min(ttlMs, marginMs) }
+        if Mutation.leaseWithoutMargin.isOn { return sentMs + ttlMs }
         return sentMs + ttlMs - min(ttlMs, marginMs)
     }
 

@@ -30,27 +30,12 @@ package enum Mutant: CaseIterable, Sendable {
     #if MUTANTS
         /// Runs `body` with the rule broken or intact, whatever it is in the calling task.
         package func withRule<Result>(isBroken: Bool, _ body: () -> Result) -> Result {
-            switch self {
-            case .node(let mutation): Mutation.$broken.withValue(isBroken ? mutation : nil, operation: body)
-            case .queue(let mutation): QueueMutation.$broken.withValue(isBroken ? mutation : nil, operation: body)
-            case .transaction(let mutation):
-                TransactionMutation.$broken.withValue(isBroken ? mutation : nil, operation: body)
-            case .retry(let mutation): RetryMutation.$broken.withValue(isBroken ? mutation : nil, operation: body)
-            case .recovery(let mutation): RecoveryMutation.$broken.withValue(isBroken ? mutation : nil, operation: body)
-            case .timer(let mutation): TimerMutation.$broken.withValue(isBroken ? mutation : nil, operation: body)
-            }
+            BrokenRule.$name.withValue(isBroken ? name : nil, operation: body)
         }
 
         /// Runs `body` with the rule broken, also in the tasks that it starts.
         package func whileBroken(_ body: () async -> Void) async {
-            switch self {
-            case .node(let mutation): await Mutation.$broken.withValue(mutation, operation: body)
-            case .queue(let mutation): await QueueMutation.$broken.withValue(mutation, operation: body)
-            case .transaction(let mutation): await TransactionMutation.$broken.withValue(mutation, operation: body)
-            case .retry(let mutation): await RetryMutation.$broken.withValue(mutation, operation: body)
-            case .recovery(let mutation): await RecoveryMutation.$broken.withValue(mutation, operation: body)
-            case .timer(let mutation): await TimerMutation.$broken.withValue(mutation, operation: body)
-            }
+            await BrokenRule.$name.withValue(name, operation: body)
         }
     #endif
 }
