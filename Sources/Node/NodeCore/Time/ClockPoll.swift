@@ -34,6 +34,23 @@ struct ClockDecision: Comparable {
     static func < (a: Self, b: Self) -> Bool {
         (a.timeMs, a.leads.changedMs, a.leads.leadMs) < (b.timeMs, b.leads.changedMs, b.leads.leadMs)
     }
+
+    /// Returns the latest decision. A node that missed an operator's confirmation may follow the same leap a moment later, and must not
+    /// put it on probation again. Every node derives the same decision from the two, and it moves no node's time.
+    func merged(with others: [Self], errorMs: Int64, waitMs: UInt64) -> Self {
+        let latest = others.reduce(self, max)
+        func isConfirmation(_ other: Self) -> Bool {
+            other.leads.settlesMs == 0 && other.leads.changedMs + waitMs > latest.timeMs
+                && abs(other.leads.leadMs - latest.leads.leadMs) <= errorMs
+                && abs(other.leads.previousLeadMs - latest.leads.previousLeadMs) <= errorMs
+        }
+        guard latest.leads.unsettledMs(atMs: latest.timeMs + 1) > 0, !Mutation.confirmationUndone.isOn,
+            isConfirmation(self) || others.contains(where: isConfirmation)
+        else { return latest }
+        var leads = latest.leads
+        leads.settle(atMs: latest.timeMs + 1)
+        return ClockDecision(timeMs: latest.timeMs + 1, leads: leads)
+    }
 }
 
 /// What a majority of the ring's members vouches for. Every result holds whatever the clocks of a minority show.

@@ -149,7 +149,7 @@ package struct ClusterClock: Sendable {
             standing = gatheringEndMs == nil && host.monotonicMs >= searchEndMs ? .unavailable : .awaited
             return
         }
-        let latest = samples.compactMap(\.decision).reduce(known, max)
+        let latest = known.merged(with: samples.compactMap(\.decision), errorMs: leapMsMin, waitMs: leapWaitMs)
         adopt(latest)
         if closeGapToNodes(under: latest, sinceMs: previous.monotonicMs) {
             passFloors()

@@ -59,9 +59,9 @@ final class ClockCluster {
         for index in indexes { hosts[index].errorMs = errorMs }
     }
 
-    /// As `stormo clock confirm` does, it tells every node.
-    func confirm() {
-        for index in hosts.indices {
+    /// Plays `stormo clock confirm`, which reaches these nodes.
+    func confirm(at indexes: some Sequence<Int>) {
+        for index in indexes {
             let clocks = clocks(of: index)
             hosts[index].clock?.review(at: clocks, isConfirmed: true)
         }

@@ -90,9 +90,16 @@ final class ClockRun {
         let aheadMs = leapMs()
         cluster.setClocks(of: most, aheadByMs: aheadMs)
         cluster.run(forMs: 2_000, "brief leap", aheadMs: Self.right, earlyMs: Self.earlyMsMax)
-        if dice.chance(0.5) { cluster.confirm() } else { cluster.run(forMs: waitMs) }
+        if dice.chance(0.5) { confirm() } else { cluster.run(forMs: waitMs) }
         cluster.run(forMs: 3_000)
         cluster.requireTimeOfDay(aheadByMs: aheadMs, "lasting leap")
+    }
+
+    /// The command reaches all nodes or only some, before or after they have followed the leap by themselves.
+    private func confirm() {
+        if dice.chance(0.5) { cluster.run(forMs: dice.pick(0...2_000)) }
+        let (first, missChance) = (dice.pick(0...all.count - 1), [0, 0.5, 1][dice.pick(0...2)] as Double)
+        cluster.confirm(at: all.filter { $0 == first || !dice.chance(missChance) })
     }
 
     /// The hosts are off, boot with the time that they had saved or an earlier one, and are set right. Some boots have the right time.
