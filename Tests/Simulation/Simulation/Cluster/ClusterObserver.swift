@@ -33,10 +33,14 @@ struct AskedRequest {
     var arrivals: [(epoch: Epoch, wallMs: UInt64)]
 }
 
-/// Who follows a virtual cluster and acts in it.
+/// Follows the events of a virtual cluster.
 protocol ClusterObserver: AnyObject {
     /// Something happened. The cluster must not be changed from here; `VirtualCluster.plan` does it a moment later.
     func happened(_ event: ClusterEvent)
+}
+
+/// Plays the clients and the faults of a virtual cluster.
+protocol ClusterDriver: AnyObject {
     /// A client has heard an answer.
     func heard(_ answer: VirtualCluster.Answer)
     /// What was planned is due.

@@ -36,7 +36,7 @@ package final class VirtualCluster {
     let virtualNodes: [VirtualNode]
     /// The true time.
     package private(set) var nowMs = startMs
-    /// Everything that clients have heard, in order, unless an observer hears it.
+    /// Everything that clients have heard, in order, unless a driver hears it.
     package private(set) var answers: [Answer] = []
     /// The versions that nodes have announced to each client.
     private(set) var announced: [Int: [Ballot]] = [:]
@@ -68,6 +68,7 @@ package final class VirtualCluster {
     var stall: (_ from: Int, _ to: Int, RequestID, Message) -> UInt64? = { _, _, _, _ in 0 }
     /// Who follows it.
     weak var observer: (any ClusterObserver)?
+    weak var driver: (any ClusterDriver)?
     /// What was counted.
     private(set) var counts = NetworkCounts()
     /// A digest of everything that has arrived anywhere, in order: equal runs have equal digests.
@@ -275,7 +276,7 @@ package final class VirtualCluster {
         }
     }
 
-    /// The observer hears of `plan` after `milliseconds`.
+    /// The driver hears of `plan` after `milliseconds`.
     func plan(_ plan: Int, inMs milliseconds: UInt64) { queue.push(.plan(plan), atMs: nowMs + milliseconds) }
 
     /// Goes to the next time at which something happens and does what is due then; false when there is none up to `end`,
@@ -324,7 +325,7 @@ package final class VirtualCluster {
             arrive(at, arrival)
         case .loaded(let at, let run, let id): if virtualNodes[at].run == run { arrive(at, .loaded(id)) }
         case .answer(let answer): hear(answer)
-        case .plan(let plan): observer?.due(plan)
+        case .plan(let plan): driver?.due(plan)
         }
     }
 
@@ -532,7 +533,7 @@ package final class VirtualCluster {
     }
 
     private func hear(_ answer: Answer) {
-        if let observer { observer.heard(answer) } else { answers.append(answer) }
+        if let driver { driver.heard(answer) } else { answers.append(answer) }
     }
 
     private func pick(_ range: ClosedRange<UInt64>) -> UInt64 {

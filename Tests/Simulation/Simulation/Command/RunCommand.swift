@@ -20,6 +20,7 @@ struct RunCommand: AsyncParsableCommand {
     @Flag(help: "Clients retry puts and publishes by their write ids.") var retries = false
     @Flag(help: "A queue and its topic go through restores, unclean elections and late retries.") var recoveries = false
     @Flag(help: "The ring grows and shrinks, and a topic is altered.") var shapes = false
+    @Flag(help: "Scripts let a cluster age, slow its disks and move its promises.") var drills = false
     @OptionGroup var reduction: ReductionOptions
     @Option(help: "Scenarios at a time.") var jobs = Processors.count
 
@@ -49,6 +50,7 @@ struct RunCommand: AsyncParsableCommand {
         if retries { return .retries }
         if recoveries { return .recoveries }
         if shapes { return .shapes }
+        if drills { return .drills }
         if timers { return .timers }
         return logs ? .logs : groups ? .groups : queues ? .queues : transactions ? .transactions : .registers
     }

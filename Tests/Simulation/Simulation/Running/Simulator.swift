@@ -3,7 +3,7 @@ import NodeCore
 import Wire
 
 /// Runs one scenario from the bootstrap of its cluster to the checks when all is calm again.
-package final class Simulator: ClusterObserver {
+package final class Simulator: ClusterObserver, ClusterDriver {
     /// Something to be done at a certain time.
     enum Plan {
         /// A client goes on with its next operation.
@@ -59,6 +59,7 @@ package final class Simulator: ClusterObserver {
     private var lastStamp: UInt64 = 0
 
     private var invariants: [any Invariant]
+    private var checkedEvents = 0
     var failures: [Failure] = []
     var statistics = Statistics()
 
@@ -89,12 +90,20 @@ package final class Simulator: ClusterObserver {
 
     /// Runs it and says what came of it.
     package static func run(_ scenario: Scenario, isTracing: Bool = false, checksInvariants: Bool = true) -> RunResult {
-        if scenario.workload == .clocks { return ClockRun(seed: scenario.seed).run() }
-        if scenario.workload == .retries { return RetryRun(seed: scenario.seed, isTracing: isTracing).run() }
-        if scenario.workload == .shapes { return ShapeRun(seed: scenario.seed, isTracing: isTracing).run() }
-        if scenario.workload == .recoveries { return RecoveryRun(seed: scenario.seed, isTracing: isTracing).run() }
-        if scenario.workload == .timers { return TimerRun(seed: scenario.seed, isTracing: isTracing).run() }
-        return Simulator(scenario, isTracing: isTracing, checksInvariants: checksInvariants).run()
+        let seed = scenario.seed
+        func play() -> RunResult {
+            switch scenario.workload {
+            case .clocks: ClockRun(seed: seed).run()
+            case .retries: RetryRun(seed: seed, isTracing: isTracing).run()
+            case .shapes: ShapeRun(seed: seed, isTracing: isTracing).run()
+            case .recoveries: RecoveryRun(seed: seed, isTracing: isTracing).run()
+            case .timers: TimerRun(seed: seed, isTracing: isTracing).run()
+            case .drills: ClusterDrill(seed: seed).run()
+            case .registers, .logs, .backups, .groups, .queues, .transactions:
+                Simulator(scenario, isTracing: isTracing, checksInvariants: checksInvariants).run()
+            }
+        }
+        return checksInvariants ? InvariantMonitor(scenario.workload).run(play) : play()
     }
 
     /// Runs it to its end.
@@ -105,6 +114,7 @@ package final class Simulator: ClusterObserver {
         }
         guard createTopics(), createLedger() else { return result() }
         cluster.observer = self
+        cluster.driver = self
         observeRegisters()
         note("\(scenario)")
         storm()
@@ -229,6 +239,7 @@ package final class Simulator: ClusterObserver {
 
     private func count() {
         statistics.add(.checked, "histories")
+        statistics.add(.checked, InvariantMonitor.eventsName, checkedEvents)
         statistics.add(.checked, "operations", operations.count)
         statistics.add(.checked, "ring epochs", Int(currentRing?.epoch.rawValue ?? 0))
         statistics.add(.checked, "virtual ms", Int(cluster.nowMs - VirtualCluster.startMs))
@@ -259,6 +270,7 @@ package final class Simulator: ClusterObserver {
     // MARK: What the cluster reports
 
     func happened(_ event: ClusterEvent) {
+        if !invariants.isEmpty { checkedEvents += 1 }
         for index in invariants.indices {
             if let problem = invariants[index].check(event, in: cluster) { fail(invariants[index].name, problem) }
         }

@@ -29,6 +29,16 @@ extension Scenario {
         case .node(.fullDiskRefusesCoordination), .node(.fullDiskKeepsExpired), .node(.sweepFreesLiveValues):
             DiskPlan(seed: seed).endsFull
         case .node(.fullDiskKeepsTombstones): DiskPlan(seed: seed).endsFull && hasShortGrace
+        case .node(.tombstoneGoesBeforeLogs): clusterDrill == .absentReplicas
+        case .node(.droppedPromiseUncovered): clusterDrill == .oldPromises
+        case .node(.evictionUnreported): clusterDrill == .evictedProducers
+        case .node(.liveScanTrustsQuorum): clusterDrill == .minorityDeletions
+        case .node(.gapComparedWhole): clusterDrill == .gaps
+        case .node(.slowerDiskUnnoticed), .node(.trailingFollowerStaysOut), .node(.trailingLeavesMinority):
+            clusterDrill == .unequalDisks
+        case .node(.trailsWithoutComparing): clusterDrill == .equalDisks
+        case .node(.copyWithoutFloor): clusterDrill == .movedPromises
+        case .node(.olderNodeCopiesWithoutFloor): clusterDrill == .olderOwners
         case .transaction(let mutation): transactions.map { suits(mutation, $0) } ?? false
         default: true
         }
@@ -43,16 +53,8 @@ extension Scenario {
             .foundBatchAnsweredEarly,
             .slotReusedWhileCommitted, .commitUnconditional, .unknownCommitReleases, .unknownCommitRetried:
             TransactionDrill(seed: seed) != nil
-        case .slowerDiskUnnoticed, .trailingFollowerStaysOut, .trailingLeavesMinority: drills(.unequalDisks)
-        case .copyWithoutFloor: drills(.movedPromises)
-        case .olderNodeCopiesWithoutFloor: drills(.olderOwners)
-        case .tombstoneGoesBeforeLogs: drills(.absentReplicas)
-        case .droppedPromiseUncovered: drills(.oldPromises)
         case .wokenNodeRepublishes, .unreleasedPlanRepublishes: drills(.frozenPublishers)
-        case .evictionUnreported: drills(.evictedProducers)
-        case .liveScanTrustsQuorum: drills(.minorityDeletions)
         case .latePublishTaken: drills(.latePublishes)
-        case .trailsWithoutComparing: drills(.equalDisks)
         case .commitIgnoresHealth: drills(.sickPartitions)
         case .batchesNeverDeferred, .deferredBatchNotStored, .barrierIgnored, .replayIgnoresDeferred:
             drills(.deferredBatches)
@@ -71,6 +73,8 @@ extension Scenario {
     }
 
     private func drills(_ kind: TransactionDrill.Kind) -> Bool { TransactionDrill(seed: seed)?.kind == kind }
+
+    private var clusterDrill: ClusterDrill.Kind { ClusterDrill(seed: seed).kind }
 
     private var hasStalledReads: Bool {
         let disks = DiskPlan(seed: seed)

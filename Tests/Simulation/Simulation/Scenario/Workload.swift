@@ -25,6 +25,8 @@ package enum Workload: CaseIterable, Sendable {
     case recoveries
     /// Resized rings and altered topics. `ShapeRun` takes only the seed from the scenario.
     case shapes
+    /// Scripts of ageing, unequal disks and moving promises. `ClusterDrill` takes only the seed from the scenario.
+    case drills
 
     var hasLogs: Bool { self == .logs || self == .transactions || self == .backups }
 
@@ -40,6 +42,7 @@ package enum Workload: CaseIterable, Sendable {
         case .recovery: self = .recoveries
         case .timer: self = .timers
         case .node(let mutation) where Mutation.ofClocks.contains(mutation): self = .clocks
+        case .node(let mutation) where Mutation.ofDrills.contains(mutation): self = .drills
         case .node(let mutation) where Mutation.ofBackups.contains(mutation): self = .backups
         case .node(let mutation):
             self =

@@ -9,6 +9,7 @@ package final class TransactionCluster {
 
     package init(nodes: Int = 3, members: Int? = nil, seed: UInt64 = 1, limits: CoreLimits = CoreLimits()) {
         cluster = VirtualCluster(count: nodes, initialMembers: members, seed: seed, limits: limits)
+        InvariantMonitor.current?.watch(cluster)
         cluster.features = [.rollback, .transactions]
         cluster.run(forMs: 5_000) { cluster.virtualNodes.allSatisfy { $0.node?.ring != nil } }
         let topic = CreateTopic(name: "t", configuration: TopicConfiguration(partitions: 1))

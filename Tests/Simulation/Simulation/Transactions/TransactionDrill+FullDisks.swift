@@ -8,12 +8,11 @@ extension TransactionDrill {
         let scene = currentScene()
         guard let roomy = scene.log()?.primary else { return "the partition has no primary" }
         let request = scene.increment([keys[1]], publishing: true)
-        let writes: [Message] = [
-            .put(1, to: keys[0]), .produce(Produce(partition: scene.partition, batch: request.batches[0].batch)),
-            .transact(request),
-        ]
+        let publish = Message.produce(Produce(partition: scene.partition, batch: request.batches[0].batch))
         func codes(full: [Int]) -> [ErrorCode?] {
             scene.setFull(full.map { (roomy + $0) % 3 })
+            // `GivenUpIsGone` tells puts apart by their values.
+            let writes: [Message] = [.put(full.count, to: keys[0]), publish, .transact(request)]
             return writes.map { scene.ask($0, at: roomy)?.errorCode }
         }
         guard codes(full: [1]) == [nil, nil, nil] else { return "one full disk stops writes" }

@@ -11,6 +11,8 @@ struct CommittedRecordsAreHeld: Invariant {
         var end: Offset = 0
         var batches: [RecordBatch] = []
         var epoch: LogEpoch = 0
+        /// That of the last unclean election.
+        var cutEpoch: LogEpoch = 0
     }
 
     private var committed: [PartitionID: Committed] = [:]
@@ -43,6 +45,7 @@ struct CommittedRecordsAreHeld: Invariant {
         case .applied(let node, .register(let key, let state)):
             guard let partition = PartitionConfiguration.partition(of: key), state.accepted != nil else { return nil }
             unsynced[node, default: []].append(partition)
+            if let cuts = PartitionConfiguration(in: state.accepted?.cell)?.cuts { giveUp(partition, beyond: cuts) }
             return members(partition, from: 0, cluster)
         default: return nil
         }
@@ -65,6 +68,14 @@ struct CommittedRecordsAreHeld: Invariant {
         guard append.highWatermark > known.end else { return nil }
         extend(id, to: append.highWatermark, store.allBatches(id))
         return members(id, from: known.end, cluster)
+    }
+
+    /// With an unclean election, an operator has accepted the loss of the records beyond the elected log.
+    private mutating func giveUp(_ id: PartitionID, beyond cuts: LogCuts) {
+        guard var known = committed[id], let end = cuts.end(since: known.cutEpoch) else { return }
+        known.batches.removeAll { $0.endOffset > end }
+        (known.end, known.cutEpoch) = (min(known.end, end), cuts.epoch)
+        committed[id] = known
     }
 
     private mutating func extend(_ id: PartitionID, to end: Offset, _ log: [RecordBatch]) {

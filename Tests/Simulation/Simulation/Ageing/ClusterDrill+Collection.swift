@@ -2,9 +2,9 @@ import NodeCore
 import Wire
 
 /// Grace periods pass. What is dead must go, and nothing that a node still needs.
-extension TransactionDrill {
+extension ClusterDrill {
     private var collectingLimits: CoreLimits {
-        var limits = shortLimits
+        var limits = Self.shortLimits
         limits.graceMs = 1_300
         limits.ballotCeilingLeadMs = 100
         limits.repair.repairIntervalMs = 200
@@ -36,34 +36,11 @@ extension TransactionDrill {
             ? nil : "the tombstones outlive the logs"
     }
 
-    /// Another node finishes a plan, and retention deletes its batch. Then the frozen coordinator wakes, or its delayed frame arrives.
-    /// Gossip never reports the freeze, so on some seeds the key's release keeps failing meanwhile.
-    func publishAfterTrim(isFrozen: Bool) -> String? {
-        let scene = TransactionCluster.current(seed: seed)
-        let (cluster, absenceMs) = (scene.cluster, UInt64(25_000))
-        let brief = TopicConfiguration(partitions: 1, retentionMs: 1)
-        _ = scene.ask(.alterTopic(CreateTopic(name: "t", configuration: brief)))
-        _ = scene.ask(.transact(scene.increment([], publishing: true)))
-        guard let primary = scene.latestPrimary else { return "the partition has no primary" }
-        let (coordinator, endMs) = ((primary + 1) % 3, cluster.nowMs + absenceMs)
-        cluster.stall = { [unowned cluster] from, _, _, message in
-            guard from == coordinator, message.type == .publishTagged, cluster.nowMs < endMs else { return 0 }
-            return isFrozen ? nil : absenceMs
-        }
-        _ = scene.send(.transact(scene.increment([keys[0]], publishing: true)), to: coordinator)
-        guard cluster.run(forMs: 3_000, until: { cluster.slotWithPlan != nil }) else { return "nothing commits" }
-        cluster.run(forMs: 100)
-        if isFrozen { cluster.pause(coordinator, forMs: absenceMs) }
-        cluster.run(forMs: absenceMs + 10_000)
-        let ends = cluster.stores.compactMap { $0.logFacts(scene.partition)?.highWatermark }
-        return ends.max() == 2 ? nil : "the logs end at \(ends) after two transactions"
-    }
-
     /// Promises are stored beside older nodes, and their rows stay until the upgrade.
     func collectStoredPromise() -> String? {
         let limits = collectingLimits
         let scene = TransactionCluster(seed: seed, limits: limits)
-        let (cluster, key) = (scene.cluster, keys[0])
+        let cluster = scene.cluster
         _ = scene.ask(.readRequest(ReadRequest(key: key, consistency: .serial)))
         cluster.run(forMs: 2 * limits.graceMs)
         let promised = cluster.stores[0].durableRegister(key).promised
@@ -73,13 +50,5 @@ extension TransactionDrill {
             return "a promise without a cell stays"
         }
         return cluster.virtualNodes[0].promise(for: key) < promised ? "a dropped promise no longer holds" : nil
-    }
-}
-
-extension TransactionCluster {
-    /// Unlike a fetch from offset 0, this question succeeds after retention.
-    fileprivate var latestPrimary: Int? {
-        let request = Message.offsetRequest(OffsetRequest(partition: partition, query: .latest))
-        return cluster.virtualNodes.indices.first { ask(request, at: $0)?.errorCode == nil }
     }
 }

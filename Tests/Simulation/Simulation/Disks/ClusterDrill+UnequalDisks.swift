@@ -2,17 +2,17 @@ import NodeCore
 import Wire
 
 /// One disk is slower than the others, which must cost neither speed, nor copies, nor availability.
-extension TransactionDrill {
+extension ClusterDrill {
     func publishBesideSlowerDisk() -> String? {
         let scene = TransactionCluster.current(seed: seed)
         // The topic would take a single copy, so only the rule for trailing followers keeps a majority.
         let lax = TopicConfiguration(partitions: 1, minInSync: 1)
         _ = scene.ask(.alterTopic(CreateTopic(name: "t", configuration: lax)))
-        let slow = Int(seed / 50 % 3)
+        let slow = Int(variant % 3)
         scene.cluster.setSync(of: slow, toMs: 60)
         scene.publishSteadily(forMs: 7_000)
         guard scene.timeToPublish() < 60 else { return "a transaction waits for the slower disk" }
-        let lost = (slow + 1 + Int(seed / 150 % 2)) % 3
+        let lost = (slow + 1 + Int(variant / 3 % 2)) % 3
         scene.cluster.crash(lost)
         scene.cluster.announce(lost, .dead)
         guard scene.timeToPublish(at: slow) < 1_900 else { return "the partition stops when a quick member fails" }
