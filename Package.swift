@@ -290,7 +290,7 @@ let package = Package(
         tests("Wire/WireTests", ["Wire"]),
         tests("Wire/QueueCoreTests", ["QueueCore", "TimeZones", "Wire"]),
         tests("Agents/CSVTests", ["CSV"]),
-        tests("Agents/TablesTests", ["Tables", "CSV", "CMinizip"]),
+        tests("Agents/TablesTests", ["Tables", "CSV", "CMinizip", "Wire"]),
         tests("Wire/WireTransportTests", ["WireTransport", "Certificates", "Wire", "TestKit", nioCore, nioPosix]),
         tests(
             "Wire/StormoClientTests",

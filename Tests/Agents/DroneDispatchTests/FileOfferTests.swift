@@ -17,6 +17,7 @@ struct FileOfferTests {
 
     @Test(arguments: [
         "nr,a,b,c,d,e\n7,PLACES,0.5", "nr,a,b,c,d,e\n7,PLACES,500", "HEADER,\"it's, net\"\nPLACES,500",
+        "p;q;r\n41.9051, 12.4701;41.8852, 12.5003;0.5",
         "p,q,r\n\"41.9051, 12.4701\",\"41.8852, 12.5003\",0.5", "HEADER,weight,deadline\nPLACES,500,soon",
     ])
     func `following the offered columns gives the order`(layout: String) throws {
@@ -36,6 +37,12 @@ struct FileOfferTests {
         }
         #expect(!flags.isEmpty && found?.weightKg == 0.5)
         #expect(found?.origin.latitude == 41.9051 && found?.destination.longitude == 12.5003)
+    }
+
+    @Test func `places with commas between semicolons need no flag`() throws {
+        let file = try orders.file("origin;destination;weight\n41.9051, 12.4701;41.8852, 12.5003;0.5\n")
+        let found = try orders.imported(file).orders.first?.demand
+        #expect(found?.origin.latitude == 41.9051 && found?.destination.longitude == 12.5003 && found?.weightKg == 0.5)
     }
 
     @Test(arguments: [true, false]) func `half swapped dates are refused`(isSwapped: Bool) throws {

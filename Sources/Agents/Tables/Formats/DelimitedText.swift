@@ -6,16 +6,16 @@ package struct DelimitedText: RowSource {
     private let delimiter: UInt8
 
     /// Chooses the separator that leaves the most text in cells that are numbers or dates, and then the one that makes more cells.
+    /// That one may yield to a separator that also divides the header.
     package init(_ source: ByteSource) throws(FileProblem) {
         self.source = source
         var decoder = TextDecoder()
         let head = decoder.decode(try source.read(at: 0, length: 1 << 15))
-        func score(_ separator: UInt8) -> (typedBytes: Int, cells: Int) {
-            guard head.contains(separator) else { return (0, 0) }
-            let fields = CSVRecords(head, separator: separator).prefix(TableLimits.headRows).flatMap(\.fields)
-            return (fields.filter { CellKind($0) != .text }.reduce(0) { $0 + $1.utf8.count }, fields.count)
+        let splits = CSVRecords.separators.filter(head.contains).map { TrialSplit(head, at: $0) }
+        let best = splits.max { $0.score < $1.score }.map { first in
+            splits.filter { $0.overrules(first) }.max { $0.score < $1.score } ?? first
         }
-        delimiter = CSVRecords.separators.map { ($0, score($0)) }.max { $0.1 < $1.1 }?.0 ?? UInt8(ascii: ",")
+        delimiter = best?.separator ?? UInt8(ascii: ",")
     }
 
     init(_ source: ByteSource, separator: UInt8) { (self.source, delimiter) = (source, separator) }
