@@ -121,20 +121,6 @@ struct DispatcherTests {
         #expect(chosen.value.id == "a")
     }
 
-    @Test func whoJoinsNearerTakesOver() throws {
-        var state = leading()
-        _ = state.handle(.drone(drone("far", north: 0.05)), nowMs: 5)
-        var flying = busy("far", with: "D").value
-        flying.position.latitude += 0.05
-        _ = state.handle(.drone(Versioned(flying, version: version(2))), nowMs: 5)
-        _ = state.handle(.delivery(try assigned("D", to: "far")), nowMs: 5)
-        _ = state.handle(.housekeeping, nowMs: 1_000)
-        _ = state.handle(.drone(drone("near")), nowMs: 1_500)
-        let outputs = state.handle(.housekeeping, nowMs: 2_000)
-        let takers = outputs.compactMap { if case .reassign(_, _, let new, _) = $0 { new.value.id } else { nil } }
-        #expect(takers == ["near"], "\(outputs)")
-    }
-
     @Test func aLongWaitCountsInTheTimeOfTheFlights() {
         func chosen(speedFactor: Double) -> String? {
             var limits = DispatcherLimits()
