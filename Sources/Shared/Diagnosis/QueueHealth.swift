@@ -15,11 +15,14 @@ package struct QueueHealth {
 
     private let queues: [QueueInfo]
     private let isUnknown: Bool
+    private let compacted: CompactedQueues
 
     /// Queues that could not be read get a note, unless the topics are unknown too, which is reported as a problem.
     package init(_ answers: ClusterAnswers) {
         queues = answers.queues ?? []
         isUnknown = answers.queues == nil && (try? answers.topics.get()) != nil
+        // A topic that others share may be compacted for their sake.
+        compacted = CompactedQueues(queues.filter(\.configuration.ownsTopic), topics: (try? answers.topics.get()) ?? [])
     }
 
     var problems: [Problem] {
@@ -48,13 +51,14 @@ package struct QueueHealth {
         }
     }
 
-    /// Pauses, missing workers, stalls, open dead letters, and losses of queues that have caught up.
+    /// Pauses, missing workers, stalls, compaction, open dead letters, and losses of queues that have caught up.
     package var notes: [String] {
         if isUnknown { return ["the queues could not be read: 'stormo queue list' names the cause"] }
         let losses = queues.filter { $0.lost > 0 && !Self.isLosing($0) && !$0.hasRecentLoss }.map(Self.loss)
         let pauses = queues.filter(\.isPaused).map { "queue '\($0.name)' is paused" }
         let backlogs = missingWorkers + queues.compactMap(Self.stall) + queues.compactMap(Self.oldBacklog)
-        return pauses + backlogs + losses
+        let compaction: [String] = compacted.warning.map { [$0] } ?? []
+        return pauses + backlogs + losses + compaction
             + queues.filter { $0.deadOpen > 0 }.map { queue in
                 let topic = queue.configuration.deadLetterTopic ?? "?"
                 return "queue '\(queue.name)' has sent \(Self.count(queue.deadOpen, "dead letter")) to topic '\(topic)'"

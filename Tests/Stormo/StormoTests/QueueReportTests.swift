@@ -20,11 +20,13 @@ import Wire
     }
 
     /// The problems and the notes that are about a queue, in `status` and in `doctor` alike.
-    private func findings(_ queue: QueueInfo) throws -> (problems: [Problem.Kind], notes: [String]) {
+    private func findings(_ queue: QueueInfo, topics: [TopicInfo] = []) throws -> (
+        problems: [Problem.Kind], notes: [String]
+    ) {
         let member = RingMember(id: NodeID(1), name: "n1", address: "n1:7400", zone: "", virtualNodes: 1)
         let ring = Ring(clusterID: ClusterID(high: 1, low: 1), epoch: Epoch(1), replicationFactor: 1, members: [member])
         var answers = ClusterAnswers(cluster: ClusterState(name: "c", answeredBy: NodeID(1), ring: ring, members: []))
-        answers.queues = [queue]
+        (answers.queues, answers.topics) = ([queue], .success(topics))
         let status = StatusReport(answers)
         let check = try #require(DoctorReport(answers, [:]).checks.first { $0.name == "queues" })
         #expect(check.problems == status.problems.filter { $0.text.contains("queue") })
@@ -67,6 +69,28 @@ import Wire
         answers.groupsIdleMs = ["old\n": 30 * 86_400_000, "monthly": 29 * 86_400_000]
         let note = #"1 consumer group has had no member for 30 days ("old\n"): 'stormo group delete NAME' removes one"#
         #expect(StatusReport(answers).notes.contains(note))
+    }
+
+    private func topic(_ name: String, _ cleanup: Cleanup) -> TopicInfo {
+        TopicInfo(name: name, id: TopicID(1), configuration: TopicConfiguration(cleanup: cleanup), partitions: [])
+    }
+
+    @Test func `compaction under an owning queue is a note`() throws {
+        var owning = queue()
+        owning.configuration.ownsTopic = true
+        let found = try findings(owning, topics: [topic("jobs", .compact)])
+        #expect(found.problems == [] && found.notes.map { $0.hasPrefix("queue 'q' reads a compacted topic") } == [true])
+        #expect(try findings(owning, topics: [topic("jobs", .delete), topic("other", .compact)]) == ([], []))
+        #expect(try findings(queue(), topics: [topic("jobs", .compact)]) == ([], []))
+    }
+
+    @Test func `commands warn of every queue that reads a compacted topic`() {
+        func warning(_ queues: [QueueInfo], _ cleanup: Cleanup = .compact) -> String? {
+            CompactedQueues(queues, topics: [topic("jobs", cleanup)]).warning
+        }
+        #expect(warning([queue()])?.contains("a job can replace the waiting jobs of its key") == true)
+        #expect(warning(Array(repeating: queue(), count: 4))?.hasPrefix("4 queues ('q', 'q', 'q', …) read") == true)
+        #expect(warning([queue()], .delete) == nil && warning([queue(isTopicDeleted: true)]) == nil)
     }
 
     @Test func aStallIsANote() throws {

@@ -93,7 +93,9 @@ struct QueueCommand: AsyncParsableCommand {
                     if ordered { $0.isOrdered = true }
                     if ownsTopic { $0.ownsTopic = true }
                 }
-                return try await QueueCommand.report(queue, by: client)
+                guard let created = try await client.queue(queue) else { throw QueueError.unknownQueue(queue) }
+                await CompactionWarning.print(for: created, by: client)
+                return QueueReport(created)
             }
             format.print(report, lines: report.lines)
         }

@@ -189,7 +189,9 @@ struct TopicCommand: AsyncParsableCommand {
             let report = try await session.run { client in
                 let present = try await TopicCommand.topic(name, by: client)
                 let wanted = try keeping.applied(to: present.configuration)
-                return TopicReport(try await client.alterTopic(name, wanted), in: client.cluster)
+                let altered = try await client.alterTopic(name, wanted)
+                if keeping.cleanup != nil { await CompactionWarning.print(for: altered, by: client) }
+                return TopicReport(altered, in: client.cluster)
             }
             format.print(report, lines: report.lines)
         }
