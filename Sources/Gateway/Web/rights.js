@@ -11,12 +11,18 @@ const VERBS = {
     manage: ["view", "manage"],
 };
 
+/** Without grants the role decides. A gateway without accounts treats its visitors as operators. */
+function roleMay(access, kind) {
+    if (kind === "topic") return access !== "manage" || isAdministrator();
+    return ["view", "read"].includes(access) || session.role !== "client";
+}
+
 /**
  * Predicts the gateway's decision, so that a page offers nothing that would be refused. Without a name, any grant of the kind counts.
  * With `isPrefix`, so does a grant for a longer name.
  */
 export function may(access, kind, name, { isPrefix = false } = {}) {
-    if (!session.grants) return ["view", "read", "publish"].includes(access) || session.role !== "client";
+    if (!session.grants) return roleMay(access, kind);
     return session.grants.some((grant) => {
         const [, verb, ofKind, stem, star] = grant.match(/^(\w+):([^:]+):(.*?)(\*?)$/s);
         const isNamed = name === undefined || isPrefix && stem.startsWith(name) || (star ? name.startsWith(stem) : name === stem);
