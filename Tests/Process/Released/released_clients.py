@@ -22,13 +22,15 @@ TESTS = {
     "Tests/Process/PythonClient": ["test_scenarios.py::test_scenario"],
     "Tests/PythonClient": ["test_keys.py", "test_locks.py", "test_queues.py", "test_topics.py"],
 }
+# The tests import it from release 0.7.0 on.
+LAUNCHER = "Tests/Support/launcher.py"
 # Tests of refusals that the present packages have lifted. Accepting what was refused breaks no program.
 LIFTED_REFUSALS = ["test_locks.py::test_a_second_event_loop_is_refused_before_it_writes"]
 
 
 def write(commit, fixture):
     git = ["git", "-C", PROJECT]
-    paths = subprocess.check_output([*git, "ls-tree", "--name-only", commit, *PACKAGES, *TESTS], text=True).split()
+    paths = subprocess.check_output([*git, "ls-tree", "--name-only", commit, *PACKAGES, *TESTS, LAUNCHER], text=True).split()
     (fixture / "clients.tar.xz").write_bytes(lzma.compress(subprocess.check_output([*git, "archive", commit, *paths])))
 
 
