@@ -16,6 +16,8 @@ FAILURES_SHOWN_MAX = 40
 POLL_SECONDS = 0.02
 # The kernel kills a child when the runner ends, however that happens.
 WITH_LIFELINE = ["setpriv", "--pdeathsig", "KILL"]
+# A shell's background job ignores SIGINT, and `nohup` SIGHUP. The programs that tests end with these would inherit that.
+WITH_SIGNALS = ["env", "--default-signal"]
 # The shell stays as process 1, which reaps orphans. When it ends, the kernel kills every other process of the namespace.
 INIT = ["sh", "-c", 'PATH=$PATH:/usr/sbin:/sbin ip link set lo up && "$@"; exit', "sh"]
 
@@ -51,7 +53,7 @@ class Run:
         environment = {name: value.replace("{folder}", str(self._folder)) for name, value in job.environment.items()}
         with (self._folder / "output").open("wb") as log:
             self._process = subprocess.Popen(
-                [*WITH_LIFELINE, *launcher, *command], env=environment | {"TMPDIR": str(self._folder)},
+                [*WITH_LIFELINE, *WITH_SIGNALS, *launcher, *command], env=environment | {"TMPDIR": str(self._folder)},
                 stdin=subprocess.DEVNULL, stdout=log, stderr=subprocess.STDOUT, start_new_session=True,
             )
 

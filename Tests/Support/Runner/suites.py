@@ -52,7 +52,7 @@ def script(name, command, proof, seconds_max=600, needs=(), needs_namespaces=Fal
 
 def script_suites(program, earlier_program):
     def pytest(name, command, seconds_max, **options):
-        flags = ["--quiet", "--tb=short", "-rfEs", "--basetemp", "{folder}/pytest"]
+        flags = ["--verbosity=-1", "--tb=short", "-rfEs", "--basetemp", "{folder}/pytest"]
         return script(name, [*command, *flags], r"\d+ passed", seconds_max, needs=[PYTHON], STORMO_BINARY=program, **options)
 
     def tests_in(name, path, selection="", seconds_max=600):

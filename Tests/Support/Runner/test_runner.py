@@ -115,6 +115,13 @@ class Scripts(unittest.TestCase):
             lanes.run(jobs, 1)
         self.assertEqual([result.failures for result in lanes.results], [["late took over 0.1 s"], ["mute did not print 'works'"], []])
 
+    def test_a_script_gets_a_signal_that_the_runner_ignores(self):
+        self.addCleanup(signal.signal, signal.SIGINT, signal.signal(signal.SIGINT, signal.SIG_IGN))
+        lanes = Lanes(isolation() or [])
+        with contextlib.redirect_stdout(io.StringIO()):
+            lanes.run([Job("interrupted", ["sh", "-c", "trap 'echo caught' INT; kill -INT $$"], "caught")], 1)
+        self.assertEqual(lanes.results[0].failures, [])
+
     def test_every_listed_name_is_that_of_a_suite(self):
         sources = "".join(path.read_text() for path in (suites.SCRIPTS / "ProcessTests").glob("*.swift"))
         names = re.findall(r"struct (\w+Tests)", sources) + [job.name for job in suites.script_suites("stormo", "")]
