@@ -8,6 +8,7 @@ package struct CompactedQueues {
 
     private let names: [String]
 
+    /// A queue whose topic is not among `topics` does not count.
     package init(_ queues: [QueueInfo], topics: [TopicInfo]) {
         let compacted = Set(topics.filter { $0.configuration.cleanup == .compact }.map(\.name))
         names = queues.filter { !$0.isTopicDeleted && compacted.contains($0.configuration.topic) }.map(\.name)

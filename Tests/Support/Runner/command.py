@@ -101,6 +101,8 @@ def run_processes(options):
 
 
 def main():
+    # A child of Swift's worker threads begins with their blocked signals.
+    signal.pthread_sigmask(signal.SIG_SETMASK, [])
     for ending in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         if signal.getsignal(ending) != signal.SIG_IGN:
             signal.signal(ending, lambda number, _: sys.exit(128 + number))
