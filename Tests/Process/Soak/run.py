@@ -164,7 +164,7 @@ class Run:
             if stalled := [name for name in load.progress.stalled_since(since) if are_nodes_intact or name in load.activities]:
                 yield f"{load.name} makes no progress ({', '.join(stalled)}); its last error: {load.last_error}"
 
-    async def _status_problems(self):
+    async def _status_problems(self, expected=()):
         status = await self.cluster.status()
         if status.get("change"):
             yield f"the ring is still changing: {status['change']}"
@@ -173,7 +173,7 @@ class Run:
                 yield f"{node['name']} has withdrawn"
         for problem in status["problems"]:
             # A restore may be running; its load checks that each one ends.
-            if problem["kind"] not in (*SIGNS_OF_LOAD, "unfinished_restore"):
+            if problem["kind"] not in (*SIGNS_OF_LOAD, "unfinished_restore", *expected):
                 yield f"status reports {problem['kind']}: {problem['text']}"
 
     async def _unreported_clock(self):

@@ -22,7 +22,8 @@ class Upgrade(Run):
         for name in (*NODES, *GATEWAYS):
             began, self.is_disturbed = time.time(), True
             await self._upgrade(name)
-            await self._require_or_abort(f"after {name}", self._status_problems)
+            expected = ["different_versions"] if name in NODES[:-1] else []
+            await self._require_or_abort(f"after {name}", functools.partial(self._status_problems, expected))
             self.disturbances.append((began, time.time()))
             self.is_disturbed = False
             await self._require_or_abort(f"after {name}", functools.partial(self._stalled_work, time.monotonic()))
