@@ -11,7 +11,7 @@ SKIP_LINE = r"(?m)^(?:➜ (.* skipped.*)|SKIPPED (.*))"
 
 @dataclasses.dataclass(frozen=True)
 class Job:
-    """One process. `{folder}` in its command and its environment stands for an empty folder that ends with it."""
+    """One process. `{folder}` in its command and its environment stands for an empty folder, which stays only after a failure."""
 
     name: str
     command: list

@@ -65,16 +65,22 @@ class Run:
             return None
         cpu_seconds, output = self.stop()
         failures = [f"{self.job.name} took over {self.job.seconds_max} s"] if is_overdue else self.job.failures(self._process.returncode, output)
+        if failures:
+            output += f"Its files are kept in {self._folder}\n"
+        else:
+            self.delete_files()
         return Result(self.job.name, seconds, cpu_seconds, failures), output
 
     def stop(self):
-        """Kills what is left of the job, deletes its folder, and returns its CPU seconds and its output without colours."""
+        """Kills what is left of the job, and returns its CPU seconds and its output without colours."""
         os.killpg(self._process.pid, signal.SIGKILL)
         _, status, usage = os.wait4(self._process.pid, 0)
         self._process.returncode = os.waitstatus_to_exitcode(status)
         output = re.sub(r"\x1b\[[0-9;]*m", "", (self._folder / "output").read_text(errors="replace"))
-        shutil.rmtree(self._folder, ignore_errors=True)
         return usage.ru_utime + usage.ru_stime, output
+
+    def delete_files(self):
+        shutil.rmtree(self._folder, ignore_errors=True)
 
 
 class Lanes:
@@ -103,6 +109,7 @@ class Lanes:
         finally:
             for run in running:
                 print(f"== {run.job.name} was interrupted\n{run.stop()[1]}", flush=True)
+                run.delete_files()
 
     def print_times(self):
         print("   wall      CPU")

@@ -12,6 +12,7 @@ import tempfile
 import time
 import unittest
 from pathlib import Path
+from unittest import mock
 
 import suites
 from job import Job
@@ -21,9 +22,14 @@ RUN = suites.PROJECT / "Tests/run"
 
 
 class Folder(unittest.TestCase):
+    BINARY = ""
+
     def setUp(self):
         self.root = Path(tempfile.mkdtemp())
         self.addCleanup(shutil.rmtree, self.root)
+        # Failed jobs keep their folders.
+        self.enterContext(mock.patch.dict(os.environ, TMPDIR=str(self.root)))
+        self.enterContext(mock.patch("tempfile.tempdir", str(self.root)))
         (self.root / "binary").write_text(self.BINARY)
         (self.root / "binary").chmod(0o755)
 
@@ -107,13 +113,14 @@ print(f"Test run with {int(name != 'Idle')} test")
                 signal.alarm(0)
 
 
-class Scripts(unittest.TestCase):
+class Scripts(Folder):
     def test_a_script_fails_if_it_is_overdue_or_proves_nothing(self):
         lanes = Lanes(isolation() or [])
         jobs = [Job("late", ["sleep", "600"], "", seconds_max=0.1), Job("mute", ["true"], "works"), Job("good", ["echo", "it works"], "works")]
         with contextlib.redirect_stdout(io.StringIO()):
             lanes.run(jobs, 1)
         self.assertEqual([result.failures for result in lanes.results], [["late took over 0.1 s"], ["mute did not print 'works'"], []])
+        self.assertEqual(len(list(self.root.glob("stormo-*/output"))), 2)
 
     def test_a_script_gets_a_signal_that_the_runner_ignores(self):
         self.addCleanup(signal.signal, signal.SIGINT, signal.signal(signal.SIGINT, signal.SIG_IGN))
