@@ -64,8 +64,11 @@ class Programs:
         return self
 
     def __exit__(self, kind, error, trace):
+        ended = {name: process.returncode for name, process in self.running.items() if process.poll() is not None}
         self.kill(*self.running)
         if error:
+            # A process that a signal has ended leaves nothing in its log.
+            print(f"--- exit codes of the processes that had ended: {ended}", file=sys.stderr)
             for log in sorted(self.folder.glob("*.log")):
                 print(f"--- {log.name}", *log.read_text(errors="replace").splitlines()[-8:], sep="\n", file=sys.stderr)
 

@@ -65,6 +65,8 @@ struct FakeClock {
         guard pwrite(descriptor, [seconds, suspendedSeconds], 8, 0) == 8 else {
             throw WaitedInVain(description: "\(file): \(Files.text(ofError: errno))")
         }
+        // A real suspension also takes some monotonic time, and a node looks for one once in each millisecond of that.
+        if suspendedSeconds != 0 { usleep(2_000) }
     }
 
     /// What a process needs to have it.
