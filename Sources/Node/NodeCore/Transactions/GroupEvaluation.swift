@@ -19,6 +19,10 @@ struct GroupEvaluation {
         }
         var present = found
         for (index, member) in group.members.enumerated() {
+            if member.hasLeftGroup, !TransactionMutation.refusedMemberCommits.isOn {
+                responses.append(.error(ErrorMessage(code: .contended, detail: "the request has passed its deadline")))
+                continue
+            }
             for key in member.keysToHold {
                 present[key]?.ballot = try found[key]?.version(beforeLast: group.members.count - 1 - index) ?? .zero
             }

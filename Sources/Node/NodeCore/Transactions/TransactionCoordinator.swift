@@ -221,7 +221,8 @@ struct TransactionCoordinator {
         }
         context.counters[.transactionsShared] += UInt64(group.members.count - 1)
         let turn = TransactionTurn(
-            TransactionAttempt(of: group, claim: claim), carrying: streaks.takeReleases(of: group.keysToHold, context))
+            TransactionAttempt(of: group, claim: claim), carrying: streaks.takeReleases(of: group.keysToHold, context),
+            atMs: context.nowMs)
         for member in group.members {
             member.phase = .attempting
             member.turn = turn
@@ -242,7 +243,7 @@ struct TransactionCoordinator {
         send(exchange(&turn.carried, with: []), &context)
         if !attempt.isCommitting { endStreaks(of: group.keysToHold, &context) }
         if case .committed(let decision, let version?, let responses) = end, let slot = attempt.claim?.slot {
-            return complete(decision, in: slot, version: version, for: group, responses, &context)
+            return complete(decision, in: slot, version: version, for: turn, responses, &context)
         }
         endTurn(on: group.keysToHold)
         switch end {
@@ -268,6 +269,7 @@ struct TransactionCoordinator {
     ) {
         let request = group.members[index]
         switch end {
+        case _ where request.hasLeftGroup: close(request, .done, &context)
         case .committed(_, _, let responses), .answered(let responses): finish(request, responses[index], &context)
         case .unknown(let error): finish(request, .error(error), &context)
         case .refused(let error) where !group.isShared: finish(request, .error(error), &context)
@@ -333,9 +335,8 @@ struct TransactionCoordinator {
                 slots.failure ?? timeout(.overloaded, "\(context.identity.name) has no free slot for a transaction")
             finish(request, .error(error), &context)
         case .attempting where request.turn?.attempt.isCommitting == false:
-            guard sixteenths >= 14, let turn = request.turn else { break }
-            let error = timeout(.contended, "the keys are held, or their replicas are slow")
-            conclude(turn.attempt.group.isShared ? .failed(error) : .refused(error), of: turn, &context)
+            guard sixteenths >= 14, !request.hasLeftGroup, let turn = request.turn else { break }
+            refuse(request, in: turn, timeout(.contended, "the keys are held, or their replicas are slow"), &context)
         case _ where sixteenths < 15: break
         case .attempting:
             let detail = "the transaction may or may not take effect: no quorum confirmed its commit in time"
@@ -346,6 +347,24 @@ struct TransactionCoordinator {
             response.isPending = true
             finish(request, .transacted(response), &context)
         }
+    }
+
+    /// Ends a member alone. Under a backlog every group has a member near its deadline, so ending their attempt would let none commit.
+    private mutating func refuse(
+        _ request: Request, in turn: TransactionTurn, _ error: ErrorMessage, _ context: inout NodeContext
+    ) {
+        let group = turn.attempt.group
+        guard group.members.contains(where: { $0 !== request && !$0.hasLeftGroup }) else {
+            return conclude(group.isShared ? .failed(error) : .refused(error), of: turn, &context)
+        }
+        // It stays in the table until the attempt ends, whose steps may carry its id.
+        request.hasLeftGroup = true
+        var response = request.replay ?? .error(error)
+        if case .transacted(var outcome) = response, outcome.failures.isEmpty, !request.body.batches.isEmpty {
+            outcome.isPending = true
+            response = .transacted(outcome)
+        }
+        reply(to: request, response, &context)
     }
 
     // MARK: Streaks
@@ -382,9 +401,10 @@ struct TransactionCoordinator {
     }
 
     private mutating func complete(
-        _ decision: TransactionSlot, in slot: SlotPool.Slot, version: Ballot, for group: TransactionGroup,
+        _ decision: TransactionSlot, in slot: SlotPool.Slot, version: Ballot, for turn: TransactionTurn,
         _ responses: [Message], _ context: inout NodeContext
     ) {
+        let group = turn.attempt.group
         let id = group.first.id
         let limits = context.limits.transactions
         var kept: [Int] = []
@@ -404,7 +424,9 @@ struct TransactionCoordinator {
             completion.waiting.append(request.id)
         }
         // Without records the next hold follows the release at once, or carries it.
-        let untilMs = completion.waiting.isEmpty ? 0 : context.nowMs + limits.turnAfterCommitMs
+        // With records it would meet this plan's intent and yield, so the turn lasts as long as the rounds are likely to.
+        let turnMs = min(max(limits.turnAfterCommitMs, 2 * (context.nowMs - turn.startedMs)), limits.overdueMs)
+        let untilMs = completion.waiting.isEmpty ? 0 : context.nowMs + turnMs
         completion.turn = (group.keysToHold, untilMs)
         start(completion, id: id, &context)
     }

@@ -16,7 +16,8 @@ extension CoreLimits {
         package var retryPauseMs: UInt64 = 50
         /// Requests that share one attempt.
         package var groupMembersMax = 64
-        /// How long after its commit a plan with records may keep its turn, in milliseconds. The next group gathers meanwhile.
+        /// How long after its commit a plan with records may keep its turn, in milliseconds, unless its rounds are slow. The next
+        /// group gathers meanwhile.
         package var turnAfterCommitMs: UInt64 = 250
         /// A key is kept for the next transaction from this many in a row on. Beginning and ending that cost a prepare each.
         package var streakLengthMin = 8

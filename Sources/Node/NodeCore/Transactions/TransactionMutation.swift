@@ -20,6 +20,7 @@ package enum TransactionMutation: String, BreakableRule {
     case releaseBeforePublish, releaseIgnoresBase, releaseWithoutCommit, slotFreedBeforeRelease
     // Groups.
     case memberMissesEarlierWrites, membersShareVersion, memberIgnoresOutcome, groupBasesOnMember, groupReordersRecords
+    case refusedMemberCommits
     // Streaks.
     case holdDropsCarriedRelease, failedHoldCountsAsRelease, waitersNeverRecall
     // Operations that meet an intent.

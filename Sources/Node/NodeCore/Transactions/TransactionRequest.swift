@@ -33,6 +33,8 @@ final class TransactionRequest {
     var turn: TransactionTurn?
     /// Whether it may have made a shared attempt fail, and therefore shares no other.
     var runsAlone = false
+    /// Whether it was refused at its deadline while its group went on. It has no part in the commit.
+    var hasLeftGroup = false
     var heldBytes = 0
     var hasReadOutcome = false
     /// An earlier outcome of its idempotency key, which replaces any failure.
@@ -61,10 +63,12 @@ final class TransactionRequest {
 /// The attempt that runs for one or more requests. Its steps carry the id of the first.
 final class TransactionTurn {
     var attempt: TransactionAttempt
+    let startedMs: UInt64
     /// The releases of earlier transactions that the attempt's holds carry.
     var carried: [KeyStreaks.KeptRelease]
 
-    init(_ attempt: TransactionAttempt, carrying carried: [KeyStreaks.KeptRelease]) {
+    init(_ attempt: TransactionAttempt, carrying carried: [KeyStreaks.KeptRelease], atMs nowMs: UInt64) {
+        startedMs = nowMs
         self.attempt = attempt
         self.carried = carried
     }

@@ -11,6 +11,7 @@ struct TransactionDrill {
             outcomeBudgets
         case lostReleases, interruptedStreaks
         case frozenPublishers, latePublishes
+        case backlogs
     }
 
     let kind: Kind
@@ -52,6 +53,7 @@ struct TransactionDrill {
         case .interruptedStreaks: interruptStreak()
         case .frozenPublishers: publishAfterTrim(isFrozen: true)
         case .latePublishes: publishAfterTrim(isFrozen: false)
+        case .backlogs: recoverFromBacklog()
         }
     }
 
