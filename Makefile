@@ -312,6 +312,7 @@ sim: stormo-sim-with-mutants
 	$(SIMULATOR) run --timers --seeds $(SEEDS) $(ARGS)
 	$(SIMULATOR) run --clocks --seeds $(SEEDS) $(ARGS)
 	$(SIMULATOR) run --retries --seeds $(SEEDS) $(ARGS)
+	$(SIMULATOR) run --claims --seeds $(SEEDS) $(ARGS)
 	$(SIMULATOR) run --groups --seeds $(SEEDS) $(ARGS)
 	$(SIMULATOR) run --queues --seeds $(SEEDS) $(ARGS)
 	$(SIMULATOR) run --recoveries --seeds $(SEEDS) $(ARGS)

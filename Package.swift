@@ -209,12 +209,15 @@ let package = Package(
         library(
             "Diagnosis", "Shared/Diagnosis", ["Wire", "QueueCore", "StormoClient", "Settings"], settings: unoptimised),
 
+        // Claims: the rules of idempotency keys, as values that the simulator drives too.
+        library("Claims", "Shared/Claims", ["Wire", "JSON"]),
+
         // Gateway: the cluster as HTTP. It knows no application.
         library(
             "Gateway", "Gateway",
             [
-                "JSON", "Telemetry", "Diagnosis", "Wire", "WireTransport", "COpenSSL", "StormoClient",
-                httpTypes, nioCore,
+                "JSON", "Telemetry", "Diagnosis", "Wire", "WireTransport", "COpenSSL", "StormoClient", "Claims",
+                "QueueCore", httpTypes, nioCore,
                 nioPosix, nioHTTP1, logging, lifecycle,
             ],
             resources: [.copy("Web")]),
@@ -264,7 +267,7 @@ let package = Package(
 
         // The simulator: the core under faults on virtual time. Its own folder, since it is no production code.
         .target(
-            name: "Simulation", dependencies: ["NodeCore", "Membership", "QueueCore", "Wire"],
+            name: "Simulation", dependencies: ["Claims", "NodeCore", "Membership", "QueueCore", "Wire"],
             path: "Tests/Simulation/Simulation",
             exclude: ["Command"], swiftSettings: settings),
         .executableTarget(
@@ -310,7 +313,7 @@ let package = Package(
         tests("Support/GatewayTestKit", ofGatewayTests),
         tests(
             "Gateway/GatewayTests",
-            ofGatewayTests + ["GatewayTestKit", "QueueCore", "Settings", nioCore, nioHTTP1, nioEmbedded]),
+            ofGatewayTests + ["GatewayTestKit", "Claims", "QueueCore", "Settings", nioCore, nioHTTP1, nioEmbedded]),
         tests(
             "Agents/GatewayApplicationTests",
             applicationModules + ofGatewayTests + ["GatewayTestKit", "ApplicationKit", "GuestBook", "Settings"]),

@@ -92,12 +92,12 @@ extension Operation {
             .closed([.required("value", .any, "Any JSON."), Schema.timeToLive]).named("NewValue"),
             .closed([.required("value_base64", .base64, "A value that is not JSON."), Schema.timeToLive]).named(
                 "NewBytes"),
-        ]).example(#"{"value":{"colour":"green"},"ttl":3600}"#), idempotencyKey: .resumes,
+        ]).example(#"{"value":{"colour":"green"},"ttl":3600}"#), idempotencyKey: .isRepeatable,
         answers: [.json(.written, headers: ["ETag"]), preconditionFailed, computedKey, invalidKey]
     ).carryingValues(1)
 
     static let deleteKey = Operation(
-        "deleteKey", .keys, "Deletes a key.", parameters: [key, .ifMatch, .retry], idempotencyKey: .resumes,
+        "deleteKey", .keys, "Deletes a key.", parameters: [key, .ifMatch, .retry], idempotencyKey: .isRepeatable,
         answers: [.empty("the key was deleted or did not exist"), preconditionFailed, computedKey, invalidKey])
 
     static let compareAndSetKey = Operation(
@@ -114,7 +114,7 @@ extension Operation {
                 .required("key", .keyName), .required("version", .text(1...255), "The expected version."),
                 .required("new", .any), Schema.timeToLive,
             ]),
-        ]).example(#"{"key":"counter","old":null,"new":1}"#), idempotencyKey: .resumes,
+        ]).example(#"{"key":"counter","old":null,"new":1}"#), idempotencyKey: .isRepeatable,
         answers: [
             .json(
                 .object([
@@ -227,10 +227,11 @@ extension Operation {
 
     static let touchKey = Operation(
         "touchKey", .keys, "Sets the time to live of a key.", details: "The value stays and gets a new version.",
+        parameters: [.firstAttempt, .retry],
         body: .closed([
             .required("key", .keyName),
             .required("ttl", lifetime.orNull, "Seconds until the key expires; null for never."),
-        ]).example(#"{"key":"session/ada","ttl":1800}"#),
+        ]).example(#"{"key":"session/ada","ttl":1800}"#), idempotencyKey: .isRepeatable,
         answers: [
             .json(.written, headers: ["ETag"]), .problem(.notFound, "key_not_found", "the key does not exist"),
             computedKey, invalidKey,
@@ -243,7 +244,7 @@ extension Operation {
         parameters: [
             .query("prefix", .keyName, "It must not be empty.", isRequired: true),
             .query("limit", .whole(batchSize), "The most keys to delete. Default: \(batchSize.upperBound)."), .cursor,
-        ],
+        ], idempotencyKey: .setsState,
         answers: [
             .json(
                 .object([
@@ -347,7 +348,7 @@ extension Operation {
                 ),
             ]
                 + leaseTime(default: "30")
-        ).example(#"{"name":"report","owner":"worker-1","ttl_sec":30}"#), idempotencyKey: .resumes,
+        ).example(#"{"name":"report","owner":"worker-1","ttl_sec":30}"#), idempotencyKey: .takesLock,
         answers: [
             held,
             .problem(.conflict, "lock_held", "the lock is held, possibly by the same owner; the error says until when"),

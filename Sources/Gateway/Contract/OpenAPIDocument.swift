@@ -259,7 +259,7 @@ extension Route {
             add(
                 .serviceUnavailable, "upgrade_required", "`detail` names a process that is too old; nothing was changed"
             )
-            add(.gatewayTimeout, "outcome_unknown", "the request may have taken effect; read before you write again")
+            add(.gatewayTimeout, "outcome_unknown", "the request may have taken effect, or may still do so")
         }
         return Dictionary(grouping: answers, by: \.status.code).sorted { $0.key < $1.key }.map(\.value)
     }

@@ -102,11 +102,12 @@ package struct Operation: Sendable {
         case ignored
         /// The gateway keeps the first answer and gives it again.
         case keepsAnswer
-        /// The same, and where no answer was kept the handler is asked again: it looks whether anything has happened since
-        /// (`Call.unfinishedSince`).
-        case resumes
-        /// The same, and where no answer was kept the handler is asked again: it makes the same thing once.
+        /// The same, and the handler runs again after an attempt with an unknown outcome. It must not repeat what that has done.
         case isRepeatable
+        /// Like `isRepeatable`, for a deletion or a setting. With an `Idempotency-Scope` it also runs while the disks are full.
+        case setsState
+        /// Like `isRepeatable`, and it runs while the disks are full.
+        case takesLock
         /// The handler knows what it has made for a key.
         case isHandled
         /// The handler passes the key on, and a node stores the outcome together with the effects.

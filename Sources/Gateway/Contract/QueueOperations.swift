@@ -155,7 +155,7 @@ extension Operation {
         details:
             "Each queue on a topic gets every record. A client with grants also needs `read` for the topic, or `write` to own it, and `write` for the dead-letter topic.",
         parameters: [queueName], body: Schema.queueSettings.example(#"{"topic":"orders","max_attempts":5}"#),
-        idempotencyKey: .isRepeatable,
+        idempotencyKey: .setsState,
         answers: [
             .json(.queue, "the queue exists with the settings that the request names"),
             .json(.queue, "the queue was created", status: .created, headers: ["Location"]),
@@ -169,7 +169,7 @@ extension Operation {
         details:
             "A change takes a second, in which the other gateways learn of it. A client with grants also needs `write` for a new dead-letter topic.",
         parameters: [queueName], body: Schema.queueChange.example(#"{"max_attempts":10}"#),
-        idempotencyKey: .isRepeatable,
+        idempotencyKey: .setsState,
         answers: [.json(.queue), unknownQueue, topicDeleted, invalidQueue])
 
     static func peekMessages(_ limits: GatewayLimits) -> Operation {

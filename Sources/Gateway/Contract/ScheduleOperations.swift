@@ -78,7 +78,7 @@ extension Operation {
                 "Which times fire after an outage. Default: `one`, the latest."),
             .optional("name", .text, "Ignored, like `next`, so that the body of a read can be sent back."),
             .optional("next", .list(.text)),
-        ]).example(#"{"topic":"orders","cron":"30 2 * * *","record":{"value":"report"}}"#),
+        ]).example(#"{"topic":"orders","cron":"30 2 * * *","record":{"value":"report"}}"#), idempotencyKey: .setsState,
         answers: [
             .json(.schedule, "the schedule was replaced"),
             .json(.schedule, "the schedule was created", status: .created, headers: ["Location"]), unknownTopic,

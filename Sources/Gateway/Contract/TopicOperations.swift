@@ -109,6 +109,7 @@ extension Operation {
     static let putTopic = Operation(
         "putTopic", .topics, "Creates or updates a topic. Omitted settings keep their values.",
         parameters: [topicName], body: .topicSettings.example(#"{"partitions":3,"replication_factor":3}"#),
+        idempotencyKey: .setsState,
         answers: [
             .json(.topic, "the topic was updated or already had these settings"),
             .json(.topic, "the topic was created", status: .created, headers: ["Location"]), invalidTopic,

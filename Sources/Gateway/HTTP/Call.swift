@@ -1,9 +1,10 @@
+import Claims
 package import HTTPTypes
 package import JSON
 package import Logging
 import NIOCore
 import Synchronization
-package import Wire
+import Wire
 import WireTransport
 
 /// A request that has passed all checks of its route.
@@ -56,17 +57,14 @@ package struct Call: Sendable {
     var channel: any Channel { admitted.channel }
     /// A number that all attempts at one request with an `Idempotency-Key` have, and no other request; nil without a key.
     package var idempotencyNumber: UInt64?
-    /// When nobody knows what became of the first attempt at such a request: the version under which that began. What is newer may be
-    /// its work.
-    package var unfinishedSince: Ballot?
+    /// Nil unless an earlier attempt at such a request may have acted.
+    var resumption: Resumption?
 
     /// Nil for a request without a write id.
     var attempt: WriteAttempt?
 
-    /// Whether what has this version may be the work of a first attempt of which nobody knows what became.
-    func mayHaveWritten(_ version: Ballot?) -> Bool {
-        if let unfinishedSince, let version { version > unfinishedSince } else { false }
-    }
+    /// Whether an earlier attempt at this request may have acted.
+    package var isResumed: Bool { resumption != nil }
 
     /// Runs a wait that the client has asked for. Up to `atMostMs` of its time do not make the request slow.
     func waiting<Value>(atMostMs: Int, _ body: () async throws -> Value) async rethrows -> Value {

@@ -14,7 +14,7 @@ extension Problem {
             // Without Retry-After: a proxy must not repeat a write that may have been done.
             self.init(
                 .gatewayTimeout, "outcome_unknown", "The result of the write is not known",
-                "\(detail); read before you write again")
+                "\(detail); the write may still take effect, even if a read does not show it")
         case .unreachable(let detail):
             self.init(.serviceUnavailable, "unreachable", "The cluster cannot be reached", detail, retryAfterSeconds: 1)
         case .overloaded(let detail): self = .overloaded(detail)

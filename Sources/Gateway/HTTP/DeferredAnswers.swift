@@ -7,11 +7,7 @@ import Wire
 /// Such a client repeats a request only if it got no response. Its repetition waits for the stored one, so the delay matters only
 /// if the gateway dies and the response is lost too. That equals a death just before the response, which every client must expect.
 final class DeferredAnswers: Sendable {
-    private struct Answer {
-        let register: Key
-        let record: [UInt8]
-        let condition: Condition
-    }
+    typealias Write = @Sendable () async -> Void
 
     /// Below the pause with which a repetition looks for the response.
     private static let delay = Duration.milliseconds(50)
@@ -20,16 +16,16 @@ final class DeferredAnswers: Sendable {
     static let answersMax = 256
 
     private let store: StormoClient
-    private let state = Mutex((waiting: [Answer](), unstored: 0))
+    private let state = Mutex((waiting: [Write](), unstored: 0))
 
     init(store: StormoClient) { self.store = store }
 
-    /// Returns false beyond a bound. The caller then stores the record before it responds.
-    func add(_ record: [UInt8], to register: Key, if condition: Condition) -> Bool {
+    /// Returns false beyond a bound. The caller then stores its record before it responds.
+    func add(bytes: Int, _ write: @escaping Write) -> Bool {
         let waiting: Int? = state.withLock { state in
-            guard record.count <= Self.recordBytesMax, state.unstored < Self.answersMax else { return nil }
+            guard bytes <= Self.recordBytesMax, state.unstored < Self.answersMax else { return nil }
             state.unstored += 1
-            state.waiting.append(Answer(register: register, record: record, condition: condition))
+            state.waiting.append(write)
             return state.waiting.count
         }
         if waiting == 1 { Task.detached { await self.storeWaiting() } }
@@ -38,15 +34,10 @@ final class DeferredAnswers: Sendable {
 
     private func storeWaiting() async {
         try? await Task.sleep(for: Self.delay)
-        let answers = state.withLock { exchange(&$0.waiting, with: []) }
+        let writes = state.withLock { exchange(&$0.waiting, with: []) }
         await withDiscardingTaskGroup { [store] group in
-            for answer in answers {
-                group.addTask(executorPreference: store.taskExecutor) {
-                    _ = try? await store.replace(
-                        answer.register, with: answer.record, if: answer.condition, ttlMs: IdempotencyClaim.lifetimeMs)
-                }
-            }
+            for write in writes { group.addTask(executorPreference: store.taskExecutor) { await write() } }
         }
-        state.withLock { $0.unstored -= answers.count }
+        state.withLock { $0.unstored -= writes.count }
     }
 }

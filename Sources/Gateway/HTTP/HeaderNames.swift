@@ -15,7 +15,7 @@ extension HTTPField.Name {
     package static let idempotencyKey = known("Idempotency-Key")
     /// Marks an answer that was given before.
     package static let idempotencyReplayed = known("Idempotency-Replayed")
-    /// See ``DeferredAnswers``.
+    /// See ``ClaimScope``.
     static let idempotencyScope = known("Idempotency-Scope")
     /// See ``SlowKeyRule``.
     static let keyWait = known("Stormo-Key-Wait-Ms")

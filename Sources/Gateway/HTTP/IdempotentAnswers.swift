@@ -1,95 +1,92 @@
+import Claims
 import HTTPTypes
-import JSON
 import StormoClient
 import Wire
 import WireTransport
 
-/// First answers to requests that carry an `Idempotency-Key`, kept in the cluster: the same request again, at any gateway, gets
-/// the first answer and is not carried out (IETF draft "The Idempotency-Key HTTP Header Field").
-///
-/// The key is claimed before the request is carried out. When a gateway dies in between, the request is carried out again where that has its
-/// effect once: the call makes the same thing only once, or nothing has happened since to what it changes. Of others nobody can know what
-/// became of them, and that is what further requests learn. A request that was refused has changed nothing: its key is free again.
+/// Runs a request with an `Idempotency-Key` once, and gives its repetitions at any gateway the first response (IETF draft "The
+/// Idempotency-Key HTTP Header Field"). `ClaimAcquisition` and `HeldClaim` decide; this type makes their requests to the cluster.
 struct IdempotentAnswers: Sendable {
-    /// How long a request may take before nobody waits for its answer any more, in ms: longer than any write, and less than callers and
-    /// balancers wait.
-    private static let claimMs: UInt64 = 5_000
-    /// How often a request that came twice looks for the first one's answer, in ms.
-    private static let pauseMs: UInt64 = 100
-    /// How many refused requests of one key one request may follow.
-    private static let claimsMax = 8
-    /// Bytes of an answer that is kept: in base 64 it still fits into a value.
-    private static let bodyBytesMax = 700 << 10
-    /// The headers that belong to an answer, whoever gives it.
-    private static let headers: [HTTPField.Name] = [.contentType, .location, .eTag]
+    typealias Handler = (Call) async throws -> Response
 
     let client: StormoClient
-    /// What may be done when nobody knows what became of the request.
     let kind: Operation.IdempotencyKey
-    /// Nil if the answer must be stored before the client gets it.
+    let scope: ClaimScope
+    /// Nil if every response must be stored before the client gets it.
     var deferred: DeferredAnswers?
 
-    /// Carries a request out, or gives the answer that it got before.
-    func answer(
-        _ call: Call, key: String, _ carryOut: (Call) async throws -> Response
-    ) async throws -> Response {
+    /// Runs `handler`, or returns the response of an earlier attempt.
+    func answer(_ call: Call, key: String, _ handler: Handler) async throws -> Response {
         let register = try Self.register(of: key, call)
-        if kind == .isHandled {
+        // With another scope the client asks for no later state, and needs its refusals stored.
+        if kind == .isHandled, scope == .caller {
             try await reserve(register, for: call)
-            return try await carryOut(call)
+            return try await handler(call)
         }
         let request = Self.request(of: call) + call.body
-        var (condition, earlier) = (Condition.absent, KeptAnswer?.none)
-        for _ in 0..<Self.claimsMax {
-            let claim = KeptAnswer(
-                request: Hex.fixed(XXH64.hash(request)), claim: Hex.fixed(UInt64.random(in: 0 ... .max)),
-                untilMs: SystemClock.wallMs + claimMs(for: call), number: earlier?.number ?? .random(in: 1 ... .max),
-                since: earlier?.since)
-            let claimed: IdempotencyClaim
-            do { claimed = try await self.claim(register, claim, if: condition) } catch {
-                guard try await goesOnUnrecorded(call, register, after: error) else { throw error }
-                var call = call
-                (call.idempotencyNumber, call.unfinishedSince) = (XXH64.hash(register.bytes + request) | 1, .zero)
-                return try await carryOut(call)
-            }
-            switch claimed {
-            case .first(let version):
-                var call = call
-                (call.idempotencyNumber, call.unfinishedSince) = (claim.number, claim.since)
-                return try await first(claim, register, version) { try await carryOut(call) }
-            case .repeated(let found):
-                switch try await outcome(for: claim, register, found) {
-                case .answered(let answer): return answer.response
-                // The first request was refused, or its gateway is gone: this one takes its place.
-                case .free(let next, let unfinished): (condition, earlier) = (next, unfinished)
+        // A write without a bound can be sent for as long as the claim itself may take.
+        let lengthMs = client.configuration.writeLifetimeMs + client.configuration.operationTimeoutMs
+        var acquisition = ClaimAcquisition(
+            ClaimTerms(
+                request: XXH64.hash(request), random: (.random(in: 0 ... .max), .random(in: 0 ... .max)), scope: scope,
+                isResumable: kind != .keepsAnswer, lengthMs: lengthMs))
+        var input = ClaimAcquisition.Input.found(nil)
+        while true {
+            switch acquisition.handle(input, at: client.claimTime) {
+            case .store(let claim, let condition):
+                do { input = try await store(claim, in: register, if: condition) } catch {
+                    guard runsUnclaimed(after: error), try await client.get(register) == nil else { throw error }
+                    var call = call
+                    call.idempotencyNumber = XXH64.hash(register.bytes + request) | 1
+                    if kind == .takesLock { call.resumption = Resumption(since: .zero) }
+                    return try await handler(call)
                 }
+            case .read(let ms):
+                try await Task.sleep(for: .milliseconds(ms))
+                input = .found(try await client.get(register)?.content)
+            case .execute(let claim):
+                return try await ClaimedAttempt(claim, in: register, client: client).run(call, deferred, handler)
+            case .replay(let stored): return Response(replaying: stored)
+            case .fail(let failure): throw Problem(failure)
             }
         }
-        throw Problem.overloaded("requests with this Idempotency-Key are being refused one after the other")
     }
 
-    /// A retry must not resume a put whose value still waits for overloaded nodes. A stored value can be longer than its JSON.
-    private func claimMs(for call: Call) -> UInt64 {
-        guard kind == .resumes, call.body.count >= BulkWrite.bytesMin / 2 else { return Self.claimMs }
-        return Self.claimMs + BulkWrite.waitMs(timeoutMs: client.configuration.operationTimeoutMs)
+    /// Nothing has been done while a claim is uncertain, so that is no unknown outcome for the client.
+    private func store(_ claim: [UInt8], in register: Key, if condition: Condition) async throws(ClientError)
+        -> ClaimAcquisition.Input
+    {
+        do throws(ClientError) {
+            switch try await client.claim(register, for: claim, if: condition, attemptsMax: 2) {
+            case .first(let version?): return .stored(version)
+            case .first(nil): return .found(try await client.get(register)?.content)
+            case .repeated(let found): return .found(found?.content)
+            }
+        } catch {
+            guard case .outcomeUnknown(let detail) = error else { throw error }
+            throw .noQuorum(detail)
+        }
     }
 
-    /// Whether a request is carried out although full disks refuse its claim. That holds for acquiring a lock, because the lock
-    /// itself names its request, so a repetition with the same number takes it over.
-    private func goesOnUnrecorded(_ call: Call, _ register: Key, after error: any Error) async throws -> Bool {
-        guard case .refused(.readOnly, _)? = error as? ClientError, call.record.route?.path == LockRoutes.acquirePath
-        else { return false }
-        return try await client.get(register) == nil
+    /// Whether the request runs although the disks have no room for its claim. A lock names its request, so a repetition takes it
+    /// over. Deletions and settings are the way out of a shortage.
+    private func runsUnclaimed(after error: ClientError) -> Bool {
+        switch (kind, error) {
+        case (.takesLock, .refused(.readOnly, _)): true
+        case (.setsState, .refused(.readOnly, _)), (.setsState, .overloaded): scope != .caller
+        default: false
+        }
     }
 
-    /// Notes for which call a key is used whose handler knows itself what it has made for it: no other call may use the key.
+    /// Keeps other requests from using the key of a handler that recognizes repetitions itself.
     private func reserve(_ register: Key, for call: Call) async throws {
-        let claim = KeptAnswer(request: Hex.fixed(XXH64.hash(Self.request(of: call))), claim: "", untilMs: 0)
-        guard case .repeated(let found) = try await self.claim(register, claim, if: .absent) else { return }
-        guard found.flatMap({ KeptAnswer($0.value) })?.request == claim.request else { throw Problem.keyReused }
+        let claim = StoredClaim(
+            request: Hex.fixed(XXH64.hash(Self.request(of: call))), holder: "", untilMs: 0, number: 1)
+        guard case .found(let found) = try await store(claim.bytes, in: register, if: .absent) else { return }
+        guard found.flatMap({ StoredClaim($0.bytes) })?.request == claim.request else { throw Problem.keyReused }
     }
 
-    /// Where it is kept what a caller has used a key for: two callers may have the same idea of a key.
+    /// Two users may choose the same key.
     private static func register(of key: String, _ call: Call) throws(Problem) -> Key {
         try check(key)
         return Key.system("idempotent/\(scope(of: call.identity))/\(key)")
@@ -118,188 +115,23 @@ struct IdempotentAnswers: Sendable {
         }
         return Array("\(call.head.headers.method.rawValue) \(call.head.target)\n\(conditions.joined())".utf8)
     }
-
-    /// Claims a key. As long as that is not certain nothing has been done, which is what the caller learns.
-    private func claim(_ register: Key, _ claim: KeptAnswer, if condition: Condition) async throws -> IdempotencyClaim {
-        do throws(ClientError) {
-            return try await client.claim(register, for: claim.bytes, if: condition, attemptsMax: 2)
-        } catch {
-            guard case .outcomeUnknown(let detail) = error else { throw error }
-            throw Problem(.noQuorum(detail))
-        }
-    }
-
-    private enum Outcome {
-        case answered(KeptAnswer.Answer)
-        /// The key can be claimed where this holds, to go on with the request that was not finished, if there is one.
-        case free(Condition, unfinished: KeptAnswer?)
-    }
-
-    /// The answer to the first request, once it is there.
-    private func outcome(
-        for claim: KeptAnswer, _ register: Key, _ found: VersionedValue?
-    ) async throws -> Outcome {
-        var present = found
-        while let stored = present, let kept = KeptAnswer(stored.value) {
-            guard kept.request == claim.request else { throw Problem.keyReused }
-            if let answer = kept.answer { return .answered(answer) }
-            if SystemClock.wallMs >= kept.untilMs {
-                guard kind != .keepsAnswer else { throw kept.oversizedStatus.map(Self.oversized) ?? Problem.unfinished }
-                return .free(.version(stored.version), unfinished: kept.begun(at: stored.version))
-            }
-            try await Task.sleep(for: .milliseconds(Self.pauseMs))
-            present = try await client.get(register)
-        }
-        return .free(present.map { .version($0.version) } ?? .absent, unfinished: nil)
-    }
-
-    private static func oversized(status: Int) -> Problem {
-        Problem(
-            .outcomeUnknown(
-                "the first request with this Idempotency-Key ended with status \(status), but its response was over \(bodyBytesMax >> 10) KiB and is not stored"
-            ))
-    }
-
-    private func first(
-        _ claim: KeptAnswer, _ register: Key, _ version: Ballot?,
-        _ carryOut: () async throws -> Response
-    ) async throws -> Response {
-        let condition = version.map { Condition.version($0) } ?? .none
-        do {
-            let response = try await StormoClient.$findsLostChanges.withValue(true) { try await carryOut() }
-            guard response.stream == nil else { return response }
-            let answer = KeptAnswer.Answer(
-                status: response.status.code,
-                headers: Self.headers.compactMap { name in response.headers[name].map { (name.rawName, $0) } },
-                body: response.body)
-            var kept = claim
-            if response.body.count <= Self.bodyBytesMax {
-                kept.answer = answer
-            } else {
-                // A retry must not wait for a response that will never be stored.
-                kept = version.map { claim.begun(at: $0) } ?? claim
-                (kept.untilMs, kept.oversizedStatus) = (0, answer.status)
-            }
-            if case let record = kept.bytes, deferred?.add(record, to: register, if: condition) != true {
-                // When this fails, others learn that the outcome is not known; this client knows it.
-                _ = try? await client.replace(
-                    register, with: record, if: condition, ttlMs: IdempotencyClaim.lifetimeMs)
-            }
-            return response
-        } catch {
-            let status = Pipeline.problem(of: error).status
-            if mayHaveBegun(status, claim) {
-                // Whoever repeats it goes on with it at once.
-                var open = version.map { claim.begun(at: $0) } ?? claim
-                open.untilMs = 0
-                _ = try? await client.replace(
-                    register, with: open.bytes, if: condition, ttlMs: IdempotencyClaim.lifetimeMs)
-            } else if status.kind == .clientError || status == .serviceUnavailable {
-                _ = try? await client.delete(register, if: condition)
-            }
-            throw error
-        }
-    }
-
-    /// Whether some of a request may have been done that ended in a problem, and it can be gone on with.
-    private func mayHaveBegun(_ status: HTTPResponse.Status, _ claim: KeptAnswer) -> Bool {
-        switch kind {
-        case .isRepeatable: status.kind != .clientError || status == .conflict
-        // A retry that fails says nothing about the unfinished attempt before it.
-        case .resumes: status == .gatewayTimeout || (claim.since != nil && status.kind == .serverError)
-        default: false
-        }
-    }
 }
 
-/// What is known of a request with an `Idempotency-Key`, as it is stored.
-struct KeptAnswer {
-    /// An answer as it was given.
-    struct Answer {
-        let status: Int
-        let headers: [(name: String, value: String)]
-        let body: [UInt8]
+extension StormoClient {
+    var claimTime: ClaimTime { ClaimTime(cluster: hybridTime, wallMs: SystemClock.wallMs) }
+}
 
-        /// The same answer again.
-        var response: Response {
-            var fields: HTTPFields = [.cacheControl: "no-store", .idempotencyReplayed: "true"]
-            for header in headers {
-                if let name = HTTPField.Name(header.name) { fields[name] = header.value }
-            }
-            return Response(status: .init(code: status), headers: fields, body: body)
+extension VersionedValue {
+    var content: (bytes: [UInt8], version: Ballot) { (value, version) }
+}
+
+extension Response {
+    fileprivate init(replaying stored: StoredResponse) {
+        var fields: HTTPFields = [.cacheControl: "no-store", .idempotencyReplayed: "true"]
+        for header in stored.headers {
+            if let name = HTTPField.Name(header.name) { fields[name] = header.value }
         }
-    }
-
-    /// A digest of the request.
-    let request: String
-    /// Distinguishes the claims of two requests that come at the same moment.
-    let claim: String
-    /// Until when an answer can be expected, ms since 1970.
-    var untilMs: UInt64
-    /// Taken over by who carries the request out again, so that it has its effect once.
-    let number: UInt64
-    /// The version of the first claim, when this one goes on with a request that was not finished.
-    private(set) var since: Ballot?
-    /// Nil while the request is carried out.
-    var answer: Answer?
-    /// The status of a response that was too large to store. Earlier releases ignore it, and see an unfinished request.
-    var oversizedStatus: Int?
-
-    init(
-        request: String, claim: String, untilMs: UInt64, number: UInt64 = .random(in: 1 ... .max), since: Ballot? = nil
-    ) {
-        self.since = since
-        self.request = request
-        self.claim = claim
-        self.untilMs = untilMs
-        self.number = number
-    }
-
-    /// The same as the claim of a request that began when this was stored, unless it had begun before.
-    func begun(at version: Ballot) -> KeptAnswer {
-        var kept = self
-        kept.since = since ?? version
-        return kept
-    }
-
-    /// Reads what `bytes` wrote; nil for anything else.
-    init?(_ bytes: [UInt8]) {
-        guard let document = try? JSONValue(parsing: bytes), case .string(let request)? = document["request"],
-            case .string(let claim)? = document["claim"], case .number(let until)? = document["until"],
-            case .string(let text)? = document["number"],
-            let number = Hex.number(text[...])
-        else { return nil }
-        self.init(request: request, claim: claim, untilMs: UInt64(until.text) ?? 0, number: number)
-        if case .string(let text)? = document["since"] { since = Ballot(text) }
-        if case .number(let status)? = document["oversized"] { oversizedStatus = Int(status.text) }
-        guard case .number(let status)? = document["status"], let status = Int(status.text),
-            case .object(let headers)? = document["headers"], case .string(let text)? = document["body"],
-            let body = Base64.decode(text)
-        else { return }
-        answer = Answer(
-            status: status,
-            headers: headers.members.compactMap { member in
-                if case .string(let value) = member.value { (member.name, value) } else { nil }
-            }, body: body)
-    }
-
-    /// The document as it is stored.
-    var bytes: [UInt8] {
-        var writer = JSONWriter(capacity: 256 + (answer?.body.count ?? 0) * 3 / 2)
-        writer.object { writer in
-            writer.member("request", request)
-            writer.member("claim", claim)
-            writer.member("until", untilMs)
-            writer.member("number", Hex.fixed(number))
-            if let since { writer.member("since", since.description) }
-            if let oversizedStatus { writer.member("oversized", oversizedStatus) }
-            guard let answer else { return }
-            writer.member("status", answer.status)
-            writer.name("headers")
-            writer.object { for header in answer.headers { $0.member(header.name, header.value) } }
-            writer.member("body", Base64.encode(answer.body))
-        }
-        return writer.bytes
+        self.init(status: .init(code: stored.status), headers: fields, body: stored.body)
     }
 }
 
@@ -309,7 +141,20 @@ extension Problem {
         .unprocessableContent, "idempotency_key_reused", "The idempotency key was used for another request",
         "send the same method, path, conditions and body with it, or another key")
 
-    /// Nobody knows what became of the first request with an `Idempotency-Key`.
+    /// An earlier attempt with the same `Idempotency-Key` has an unknown outcome.
     static let unfinished = Problem(
-        .outcomeUnknown("nobody knows what became of the first request with this Idempotency-Key"))
+        .outcomeUnknown("another attempt with this Idempotency-Key may have taken effect, and has left no response"))
+
+    fileprivate init(_ failure: ClaimAcquisition.Failure) {
+        switch failure {
+        case .keyReused: self = .keyReused
+        case .unfinished: self = .unfinished
+        case .contended: self = .overloaded("requests with this Idempotency-Key are being refused one after the other")
+        case .oversized(let status):
+            self.init(
+                .outcomeUnknown(
+                    "the first request with this Idempotency-Key ended with status \(status), but its response was over \(StoredResponse.bodyBytesMax >> 10) KiB and is not stored"
+                ))
+        }
+    }
 }

@@ -1,3 +1,4 @@
+import Claims
 import HTTPTypes
 import Logging
 import StormoClient
@@ -246,9 +247,9 @@ final class Pipeline: Sendable {
         default: break
         }
         guard let key, ![.ignored, .isKeptByNode].contains(route.idempotencyKey) else { return try route.handler(call) }
+        let scope = ClaimScope(header: call.header(.idempotencyScope))
         let answers = IdempotentAnswers(
-            client: client, kind: route.idempotencyKey,
-            deferred: call.header(.idempotencyScope) == "retries" && !draining.isSet ? deferredAnswers : nil)
+            client: client, kind: route.idempotencyKey, scope: scope, deferred: draining.isSet ? nil : deferredAnswers)
         return .task { [call] in
             if let response = await Self.rememberedResponse(to: call, by: route) { return response }
             return try await answers.answer(call, key: key) { try await route.handler($0).response() }

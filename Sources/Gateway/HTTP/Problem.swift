@@ -20,6 +20,30 @@ package struct Problem: Error, Sendable, CustomStringConvertible {
     /// Writes further members of the document.
     package var members: (@Sendable (inout JSONWriter) -> Void)?
 
+    /// Nil if the status says it.
+    var statedReach: Reach?
+
+    /// What a problem says about the attempts at a request.
+    enum Reach {
+        /// This attempt may have acted.
+        case unknown
+        /// The last step did nothing, for a reason that passes.
+        case moment
+        /// This attempt was refused for what it found, which an earlier one may have caused.
+        case attempt
+        /// No attempt has left an effect.
+        case request
+    }
+
+    var reach: Reach {
+        if let statedReach { return statedReach }
+        switch status.code {
+        case 400, 413, 422: return .request
+        case 429, 503: return .moment
+        default: return status.kind == .clientError ? .attempt : .unknown
+        }
+    }
+
     /// A problem with a code that no other kind has.
     package init(
         _ status: HTTPResponse.Status, _ code: String, _ title: String, _ detail: String, errors: [FieldError] = [],

@@ -1,3 +1,4 @@
+import Claims
 import HTTPTypes
 import JSON
 import NIOCore
@@ -196,9 +197,11 @@ struct KeyBatchRoutes {
         }
         return .callback { [client = services.client, waits = services.context.keyWaits] respond in
             let number = call.attempt.flatMap { attempts.begin($0.id, of: call.identity, entries) }
+            let permit = WritePermit.current
             KeyFanOut<WriteAnswer>.run(count: writes.count, inFlightMax: Self.writesInFlightMax) { index, done in
                 let (key, change) = writes[index]
-                client.write(key, change, consistency: .quorum, trace: trace, within: window, completion: done)
+                client.write(
+                    key, change, consistency: .quorum, trace: trace, within: window, permit: permit, completion: done)
             } completion: {
                 if number != nil { attempts.finish(number, $0.map { AttemptResult($0) }) }
                 waits.wake(writes.lazy.map { $0.key })
@@ -254,7 +257,8 @@ struct KeyBatchRoutes {
         }
         let deletion = try await services.client.deleteKeys(
             prefix: prefix, after: PageCursor.place(.keys, in: call.query) ?? [],
-            limit: call.query.integer("limit", in: 1...Self.keysMax) ?? Self.keysMax)
+            limit: call.query.integer("limit", in: 1...Self.keysMax) ?? Self.keysMax,
+            resumedSince: call.resumption?.since)
         return .object {
             $0.member("deleted", deletion.count)
             $0.member("next_cursor", deletion.resumeAfter.map { PageCursor.text(.keys, $0) })

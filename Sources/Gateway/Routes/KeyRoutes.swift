@@ -1,3 +1,4 @@
+import Claims
 import HTTPTypes
 import JSON
 import StormoClient
@@ -263,7 +264,7 @@ struct KeyRoutes {
             guard write.condition == .none, write.consistency == .quorum else { throw Problem.notPlainWrite }
             return .task { write.answer(try await retry(write.change, of: write.key, attempt, call)) }
         }
-        guard write.condition == .none, call.unfinishedSince == nil else {
+        guard write.condition == .none, !call.isResumed else {
             return .task { try await writeAfterChecks(write, call) }
         }
         let trace = call.record.trace.context
@@ -319,21 +320,21 @@ struct KeyRoutes {
             let entries = [AttemptEntry(key, change)]
             return try await services.firstAttempts.results(of: id, by: call.identity, entries)[0].writeAnswer.get()
         }
-        let begunBy = call.unfinishedSince?.time ?? services.client.hybridTime
+        let begunBy = call.resumption?.since.time ?? services.client.hybridTime
         return try await services.client.retry(change, of: key, after: attempt.id.window, begunBy: begunBy)
     }
 
-    /// Settles an earlier attempt at this request whose outcome is unknown. Returns nil if there was none or the key has not changed
-    /// since, so that the write is safe, and the result if the key holds `effect`. Otherwise it throws 504: writing again could
-    /// overwrite a later value.
+    /// Returns the result of an earlier attempt if the key holds `effect`, and nil if the write is safe to make. Throws 504 otherwise.
     private func earlierWrite(of call: Call, to key: Key, recognisedBy effect: Cell.Content?) async throws
         -> WriteAnswer?
     {
-        guard call.unfinishedSince != nil, let cell = try await services.client.cell(of: key),
-            call.mayHaveWritten(cell.version)
+        guard let resumption = call.resumption, let cell = try await services.client.cell(of: key, consistency: .serial)
         else { return nil }
-        guard cell.content == effect else { throw Problem.unfinished }
-        return WriteAnswer(applied: true, version: cell.version, expiryMs: cell.expiryMs, current: nil)
+        switch resumption.verdict(on: cell.version, holdsEffect: cell.content == effect) {
+        case .unchanged: return nil
+        case .done: return WriteAnswer(applied: true, version: cell.version, expiryMs: cell.expiryMs, current: nil)
+        case .unknown: throw Problem.unfinished
+        }
     }
 
     private func compareAndSet(_ call: Call) async throws -> Response {
@@ -363,9 +364,6 @@ struct KeyRoutes {
                 if let expiry = answer.expiryMs { $0.member("expires_at", Timestamp.rfc3339(milliseconds: expiry)) }
             }
         case .different(let current):
-            // A first attempt of which nobody knows may have made exactly this of it.
-            let mayBeOurs = call.unfinishedSince != nil && current?.value == value
-            guard !mayBeOurs, !call.mayHaveWritten(current?.version) else { throw Problem.unfinished }
             var problem = Problem.conflict("comparison_failed", "the value is not the one that was expected")
             problem.members = { writer in
                 writer.member("ok", false)

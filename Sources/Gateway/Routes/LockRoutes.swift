@@ -6,8 +6,6 @@ import WireTransport
 
 /// Locks: leases with fencing tokens. The token releases a lock, so only the request that acquires it is told the token.
 struct LockRoutes {
-    static let acquirePath = "/lock/acquire"
-
     let services: GatewayServices
 
     /// The longest wait of one request, in ms. Proxies commonly end a request that is silent for longer.
@@ -16,7 +14,7 @@ struct LockRoutes {
     var routes: [Route] {
         let (named, changed) = (Resources.query(.read, .lock, "name"), Resources.body(.write, .lock, "name"))
         return [
-            Route(.post, Self.acquirePath, .operator, Operation.acquireLock.quick, touches: changed, acquire),
+            Route(.post, "/lock/acquire", .operator, Operation.acquireLock.quick, touches: changed, acquire),
             Route(.post, "/lock/renew", .operator, Operation.renewLock.quick, touches: changed, renew),
             Route(.post, "/lock/release", .operator, Operation.releaseLock.quick, touches: changed, release),
             Route(.get, "/lock", .client, Operation.readLock.quick, touches: named, read),
@@ -40,7 +38,7 @@ struct LockRoutes {
         let acquire: @Sendable () async throws -> LockOutcome = {
             try await client.acquire(
                 name, owner: owner, ttlMs: ttlMs, waitMs: UInt64(waitMs), request: call.idempotencyNumber,
-                isResumed: call.unfinishedSince != nil, sinceMs: sinceMs)
+                isResumed: call.isResumed, sinceMs: sinceMs)
         }
         let visit = waitMs > 0 ? services.context.attendance.begin(call, at: [.lock(name)], as: owner) : nil
         defer { visit?.end() }
@@ -51,7 +49,10 @@ struct LockRoutes {
         } catch is CancellationError { throw wait.hasClientLeft ? Self.abandoned(name) : Problem(.closed) }
         switch outcome {
         case .held(let holder):
-            throw Self.conflict("lock_held", "the lock \(name) is held", holder, place: waitMs > 0 ? sinceMs : nil)
+            var held = Self.conflict("lock_held", "the lock \(name) is held", holder, place: waitMs > 0 ? sinceMs : nil)
+            // The acquisition would have taken over a lease of an earlier attempt.
+            held.statedReach = .request
+            throw held
         case .acquired(let lock, let waitedMs):
             // The client holds the lock even if this fails, and the response to a renewal states the length that it got.
             try? await terms.record(ttlMs, of: name, token: lock.token, replacing: nil)
@@ -121,7 +122,11 @@ struct LockRoutes {
 
     /// Only a client that has closed its sending side and still reads sees this.
     private static func abandoned(_ name: String) -> Problem {
-        conflict("lock_held", "the wait for the lock \(name) ended because the client closed the connection", nil)
+        var problem = conflict(
+            "lock_held", "the wait for the lock \(name) ended because the client closed the connection", nil)
+        // A retry goes on waiting.
+        problem.statedReach = .moment
+        return problem
     }
 
     private static func conflict(_ code: String, _ detail: String, _ holder: HeldLock?, place: UInt64? = nil) -> Problem

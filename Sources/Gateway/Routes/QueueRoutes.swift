@@ -1,5 +1,6 @@
 import HTTPTypes
 import JSON
+import QueueCore
 import StormoClient
 import Wire
 
@@ -78,6 +79,7 @@ struct QueueRoutes {
             // The client would create a shared topic, which over HTTP only an administrator may do.
             throw TopicRoutes.unknown(configuration.topic)
         }
+        try await call.forbidWritesIfResumed(afterChangeOf: QueueKey.definition(queue: name).key, services.client)
         let quota = PartitionQuota(of: call.identity, in: services.context)
         let isNew = try await quota.admitIfMissing(configuration.topic, partitions: TopicConfiguration().partitions) {
             try await services.client.createQueue(name, topic: configuration.topic, from: start) {
@@ -131,6 +133,7 @@ struct QueueRoutes {
             try call.identity.require(.write, .topic, topic)
             try services.context.refuseWrite(toTopic: topic)
         }
+        try await call.forbidWritesIfResumed(afterChangeOf: QueueKey.definition(queue: name).key, services.client)
         try await services.client.alterQueue(name, isPaused: body.given("paused")?.flag) { Self.apply(body, to: &$0) }
         return try await describe(call)
     }

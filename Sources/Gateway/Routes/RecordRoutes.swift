@@ -1,3 +1,4 @@
+import Claims
 import HTTPTypes
 import JSON
 import StormoClient
@@ -58,7 +59,7 @@ struct RecordRoutes {
         switch (call.attempt, call.idempotencyNumber) {
         case (nil, nil): return await client.publishEach(toExisting: topic, records)
         case (nil, let number?):
-            guard let since = call.unfinishedSince, since != .zero else {
+            guard let since = call.resumption?.since else {
                 return await client.publishOnce(topic, records, producerID: number)
             }
             return await client.publishAgain(topic, records, producerID: number, firstSentMs: since.time.milliseconds)

@@ -1,5 +1,6 @@
 import HTTPTypes
 import JSON
+import QueueCore
 import StormoClient
 import Wire
 
@@ -96,6 +97,7 @@ struct ScheduleRoutes {
             try call.identity.require(.publish, .topic, topic)
             try services.context.refuseWrite(toTopic: topic)
         }
+        try await call.forbidWritesIfResumed(afterChangeOf: TimerKey.schedule(name).key, services.client)
         let (info, isNew) = try await services.client.putSchedule(name, schedule)
         return .object(status: isNew ? .created : .ok, headers: isNew ? [.location: "/schedules/\(name)"] : [:]) {
             $0.members(of: info)

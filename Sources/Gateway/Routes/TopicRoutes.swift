@@ -62,6 +62,7 @@ struct TopicRoutes {
             Self.check(minInSync.whole, of: factor.whole, &review)
         }
         let body = try review.accept()
+        try await call.forbidWritesIfResumed(afterChangeOf: TopicRegister.key(name), services.client)
         let present = try await services.client.topic(name)
         // What the request does not say stays as it is, or is the default of a new topic.
         var wanted = present?.configuration ?? TopicConfiguration().replicated(asIn: services.client.cluster)

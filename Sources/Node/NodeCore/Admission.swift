@@ -28,7 +28,7 @@ extension NodeContext {
             )
         }
         // A write that its caller has given up must not replace what was written since: a node that hung finds such ones when it wakes.
-        let isOfClient = peer == .none && (message.type == .writeRequest || message.type == .transact)
+        let isOfClient = peer == .none && message.type.replacesState
         // The log may have deleted the first copy of a transaction's batch that comes late.
         let isTagged = message.type == .publishTagged && !TransactionMutation.latePublishTaken.isOn
         let maxMs = isOfClient || isTagged ? limits.clientWriteAgeMaxMs : limits.operationAgeMaxMs
@@ -126,6 +126,16 @@ extension Message {
         case .writeRequest(let write): write.key
         case .scanPin(let scan): Key(scan.prefix)
         default: nil
+        }
+    }
+}
+
+extension MessageType {
+    /// Whether a late copy of this request could undo a later one.
+    fileprivate var replacesState: Bool {
+        switch self {
+        case .writeRequest, .transact, .createTopic, .alterTopic, .deleteTopic: true
+        default: false
         }
     }
 }

@@ -1,3 +1,4 @@
+import Claims
 import HTTPTypes
 import StormoClient
 import Synchronization
@@ -22,7 +23,7 @@ import Wire
     private func leaveClaim(_ gateway: RealGateway, _ key: String, _ head: String, _ body: String) async throws {
         let request = Hex.fixed(XXH64.hash(Array("\(head)\n\(body)".utf8)))
         let caller = Hex.fixed(XXH64.hash(Array("admin-token".utf8)))
-        let claim = KeptAnswer(request: request, claim: "0", untilMs: 0, number: 7)
+        let claim = StoredClaim(request: request, holder: "0", untilMs: 0, number: 7)
         try await gateway.client.put(.system("idempotent/\(caller)/\(key)"), claim.bytes)
     }
 
@@ -120,10 +121,10 @@ import Wire
     @Test func aFailedRetryRemembersTheInterruptedAttempt() async throws {
         let resumed = Mutex<[Bool]>([])
         var failing = GatewayExtension()
-        let operation = Operation("fail", .keys, "Fails.", idempotencyKey: .resumes, answers: [])
+        let operation = Operation("fail", .keys, "Fails.", idempotencyKey: .isRepeatable, answers: [])
         failing.routes = [
             Route(.post, "/fail", .client, operation) { call in
-                resumed.withLock { $0.append(call.unfinishedSince != nil) }
+                resumed.withLock { $0.append(call.isResumed) }
                 throw ClientError.noQuorum("too few")
             }
         ]

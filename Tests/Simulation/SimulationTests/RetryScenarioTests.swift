@@ -9,4 +9,11 @@ import Testing
             #expect(failures.isEmpty, "stormo-sim run --retries --seed \(seed) --trace: \(failures)")
         }
     }
+
+    @Test func `a call with an idempotency key acts once, and never after it has returned`() {
+        for seed in 0..<UInt64(4) {
+            let failures = Simulator.run(Scenario(seed: seed, .claims)).failures
+            #expect(failures.isEmpty, "stormo-sim run --claims --seed \(seed) --trace: \(failures)")
+        }
+    }
 }

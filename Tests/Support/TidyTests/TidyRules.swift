@@ -14,6 +14,7 @@ enum TidyRules {
             "Sources/Wire/QueueCore", ["Wire", "TimeZones"],
             "return results and let Sources/Wire/StormoClient/Queues act on them"
         ),
+        ("Sources/Shared/Claims", ["Wire", "JSON"], "return actions and let Sources/Gateway/HTTP carry them out"),
         ("Sources/Shared/TimeZones", ["Wire"], "bytes in, values out: ZoneFile reads the system's files"),
         ("Sources/Node/Membership", ["Wire"], "give outputs and let Sources/Node/NodeShell act on them"),
         (

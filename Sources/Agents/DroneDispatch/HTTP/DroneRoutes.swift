@@ -21,15 +21,21 @@ struct DroneRoutes {
     }
 
     private func routes(of command: DroneCommand) -> [Route] {
-        let fleet = fleet
+        let (fleet, client) = (fleet, gateway.client)
         return [
             Route(.post, "/drones/{id}/\(command.rawValue)", .operator, .commandDrone(command), touches: .closed) {
                 call in
                 let id = call.parameter("id")
-                _ = try KeyName.key(FleetNames.dronePrefix + id, field: "id")
+                let key = try KeyName.key(FleetNames.dronePrefix + id, field: "id")
+                // A drone in flight changes all the time, so a command that stops it is completed whatever has happened.
+                if command == .resume { try await call.forbidWritesIfResumed(afterChangeOf: key, client) }
                 return .json(StoredJSON.encode(DroneDocument(try await fleet.command(command, to: id).value)))
             },
-            Route(.post, "/fleet/\(command.rawValue)", .operator, .commandFleet(command), touches: .closed) { _ in
+            Route(.post, "/fleet/\(command.rawValue)", .operator, .commandFleet(command), touches: .closed) { call in
+                // A release that has begun could undo the stop of a single drone since. A stop goes on unless it was lifted.
+                if call.isResumed, try await fleet.lastFleetCommand() != command || command == .resume {
+                    try await call.forbidWritesIfResumed(afterChangeOf: FleetNames.stop, client)
+                }
                 let outcome = try await fleet.command(command, to: nil)
                 return Response.object(capacity: 64) {
                     $0.member("drones", outcome.drones)

@@ -26,6 +26,12 @@ extension FleetStore {
         return (try? FleetStop.decode(stored.value, at: FleetNames.stop))?.command != DroneCommand.resume.rawValue
     }
 
+    /// Nil if there was none, or its document is damaged.
+    func lastFleetCommand() async throws(FleetStoreError) -> DroneCommand? {
+        guard let stored = try await get(FleetNames.stop) else { return nil }
+        return (try? FleetStop.decode(stored.value, at: FleetNames.stop)).flatMap { DroneCommand(rawValue: $0.command) }
+    }
+
     /// Stores a command to the whole fleet for the drones that join later.
     func remember(_ command: DroneCommand) async throws(FleetStoreError) {
         if command != .acknowledge { try await put(FleetNames.stop, FleetStop(command: command.rawValue)) }

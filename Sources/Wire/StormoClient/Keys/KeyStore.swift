@@ -36,7 +36,9 @@ extension KeyStore {
     /// - Parameters:
     ///   - attemptsMax: how often others may be faster before this gives up.
     ///   - change: decides by the present value, nil for none. It may be asked several times.
-    /// - Throws: `overloaded` when others keep changing the key; `outcomeUnknown` when the answers to the write were lost.
+    /// - Throws: `overloaded` when others keep changing the key; `outcomeUnknown` when the answers to the write were lost. If
+    ///   another client writes the key just as an answer is lost, `change` can be applied twice or not at all. Where that matters,
+    ///   use ``StormoClient/transact(reading:attemptsMax:_:)``.
     @discardableResult
     public func update(
         _ key: Key, attemptsMax: Int = 16, _ change: (VersionedValue?) -> KeyChange
@@ -67,6 +69,7 @@ extension KeyStore {
         _ key: Key, with value: [UInt8], if condition: Condition, ttlMs: UInt64? = nil, attemptsMax: Int = 8
     ) async throws(ClientError) -> WriteAnswer {
         var attempt = 1
+        var doubt: ClientError?
         while true {
             do throws(ClientError) {
                 let answer = try await compareAndSet(key, value, if: condition, ttlMs: ttlMs)
@@ -74,7 +77,10 @@ extension KeyStore {
                 else { return answer }
                 return WriteAnswer(applied: true, version: current.version, expiryMs: current.expiryMs, current: nil)
             } catch {
-                guard error.isOutcomeUnknown, attempt < attemptsMax else { throw error }
+                // The failure of a repetition says nothing about the attempt before it.
+                guard error.isOutcomeUnknown else { throw doubt ?? error }
+                guard attempt < attemptsMax else { throw error }
+                doubt = error
                 attempt += 1
             }
         }

@@ -17,11 +17,12 @@ extension StormoClient {
     /// See ``write(_:_:consistency:)``.
     package func write(
         _ key: Key, _ change: RegisterChange, consistency: Consistency, trace: TraceContext?,
-        within window: WriteWindow? = nil,
+        within window: WriteWindow? = nil, permit: WritePermit? = .current,
         completion: @escaping @Sendable (Result<WriteAnswer, ClientError>) -> Void
     ) {
         let request = WriteRequest(key: key, consistency: consistency, change: change)
         router.engine.send(
-            .writeRequest(request), to: .key(key), safety: .once, trace: trace, within: window, .write(completion))
+            .writeRequest(request), to: .key(key), safety: .once, trace: trace, within: window, permit: permit,
+            .write(completion))
     }
 }

@@ -35,6 +35,14 @@ extension StormoClient {
     public func deleteKeys(prefix: [UInt8], after: [UInt8] = [], limit: Int = 1_000) async throws(ClientError)
         -> PrefixDeletion
     {
+        try await deleteKeys(prefix: prefix, after: after, limit: limit, resumedSince: nil)
+    }
+
+    /// The same after an attempt that began at `resumedSince`, and may have deleted keys that exist again. Those stay. If the clocks
+    /// cannot tell whether a key was written before that time, the outcome is unknown.
+    package func deleteKeys(prefix: [UInt8], after: [UInt8], limit: Int, resumedSince: Ballot?)
+        async throws(ClientError) -> PrefixDeletion
+    {
         guard let first = prefix.first, first != 0 else {
             throw .refused(.invalid, "the prefix must not be empty or begin with byte 0")
         }
@@ -45,8 +53,15 @@ extension StormoClient {
             guard let from = next, keys.count < limit else { break }
             let page = try await scan(prefix: prefix, after: from, limit: WireLimits.scanItemsMax, keysOnly: true)
             let room = limit - keys.count
-            keys += page.items.prefix(room).map(\.key)
-            next = page.items.count > room ? keys.last?.bytes : page.resumeAfter
+            for item in page.items.prefix(room) {
+                if let resumedSince, item.cell.version > resumedSince {
+                    let laterMs = item.cell.version.time.milliseconds - resumedSince.time.milliseconds
+                    if laterMs > configuration.clockDriftMaxMs { continue }
+                    throw .outcomeUnknown("\(item.key) was written as an earlier attempt at the deletion began")
+                }
+                keys.append(item.key)
+            }
+            next = page.items.count > room ? page.items[room - 1].key.bytes : page.resumeAfter
         }
         // The first failure ends the step, so that a cluster without a quorum does not cost a timeout for every key.
         do throws(ClientError) {

@@ -72,6 +72,8 @@ private struct LockAcquisition: Sendable {
     private static let handoverReadPauseMs: ClosedRange<UInt64> = 16...2_000
     /// How long a lock is held before its waiter opens a watch, in ms. A node keeps a limited number of watches, each for a minute.
     private static let watchDelayMs: UInt64 = 100
+    /// Behind a holder that takes longer than this, in ms, one more write before the handover hardly counts.
+    private static let turnMsMax: UInt64 = 1_500
     /// Waits are cut to this, in ms (a century), so that adding them to a clock cannot overflow.
     private static let waitMsMax: UInt64 = 36_500 * 86_400_000
 
@@ -163,6 +165,8 @@ private struct LockAcquisition: Sendable {
 
     /// Takes the lock from its holder if that offers it. Otherwise this client's turn is over, and others get their chance first.
     private func attemptInTurn() async throws(ClientError) -> LockOutcome {
+        // A renewal at the next waiter's turn would delay its handover, and a long queue could then stay long for that reason.
+        client.lockQueues.permitOfSecond(at: key)?.renew(ifEndingBefore: client.router.nowMs + Self.turnMsMax)
         if let offer = client.lockQueues.takeOffer(of: key) { return try await attempt(offer) }
         if let pauseMs = client.lockQueues.withTurn(at: key, { $0.end() }), pauseMs > 0 {
             try? await Task.sleep(for: .milliseconds(min(pauseMs, remainingMs)))

@@ -8,6 +8,7 @@ final class LockQueues: Sendable {
     final class Place: Sendable {
         fileprivate let key: Key
         fileprivate let sinceMs: UInt64
+        fileprivate let permit = WritePermit.current
         /// Each wait has its own stream, because a cancellation ends it.
         fileprivate let wakeUps = Mutex<AsyncStream<Void>.Continuation?>(nil)
 
@@ -58,6 +59,9 @@ final class LockQueues: Sendable {
     }
 
     func isFirst(_ place: Place) -> Bool { queues.withLock { $0[place.key]?.places.first === place } }
+
+    /// Nil if no task waits behind the first, or its writes are not confined.
+    func permitOfSecond(at key: Key) -> WritePermit? { queues.withLock { $0[key]?.places.dropFirst().first?.permit } }
 
     func leave(_ place: Place) {
         let (first, unused): (Place?, Offer?) = queues.withLock { queues in

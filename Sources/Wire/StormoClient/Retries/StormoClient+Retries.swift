@@ -23,13 +23,46 @@ extension StormoClient {
         else {
             throw .refused(.invalid, "a write with a condition cannot be retried by its write id")
         }
+        try await waitUntilSettled(window)
+        let permit = WritePermit.current
+        return try await withCheckedContinuation {
+            (next: CheckedContinuation<Result<WriteAnswer, ClientError>, Never>) in
+            engine.eventLoop.execute {
+                LostWriteSearch.settle(write, message, permit: permit, engine) { next.resume(returning: $0) }
+            }
+        }.get()
+    }
+
+    /// Waits until a serial read settles every bounded write of the window.
+    package func waitUntilSettled(_ window: WriteWindow) async throws(ClientError) {
         guard await waitUntil(after: window.settledMs, waitMsMax: 2 * WriteWindow.lengthMs) else {
             throw .outcomeUnknown("the time of the write id is ahead of the cluster's")
         }
-        return try await withCheckedContinuation {
-            (next: CheckedContinuation<Result<WriteAnswer, ClientError>, Never>) in
-            engine.eventLoop.execute { LostWriteSearch.settle(write, message, engine) { next.resume(returning: $0) } }
-        }.get()
+    }
+
+    /// The first attempt at ``touch(_:ttlMs:)``. After a conflict it changes nothing, and throws `refused(.boundPassed)`.
+    package func touch(_ key: Key, ttlMs: UInt64?, within window: WriteWindow) async throws(ClientError)
+        -> VersionedValue?
+    {
+        guard let stored = try await get(key) else { return nil }
+        let change = RegisterChange.put(value: stored.value, ttlMs: ttlMs, condition: .version(stored.version))
+        let request = Message.writeRequest(WriteRequest(key: key, consistency: .serial, change: change))
+        guard
+            case .writeAnswer(let answer) = try await router.engine.send(
+                request, to: .key(key), safety: .once, within: window)
+        else { throw Router.unexpectedAnswer }
+        guard answer.applied else {
+            throw .refused(.boundPassed, "\(key) has changed: send it with an Idempotency-Key")
+        }
+        guard let version = answer.version else { throw .outcomeUnknown("\(key) was touched, and then written again") }
+        return VersionedValue(value: stored.value, version: version, expiryMs: answer.expiryMs)
+    }
+
+    /// Whether a value was written with this time to live, as far as the clocks can tell.
+    package func hasLifetime(_ stored: VersionedValue, ofMs ttlMs: UInt64?) -> Bool {
+        guard let ttlMs, let expiryMs = stored.expiryMs else { return ttlMs == nil && stored.expiryMs == nil }
+        let dueMs = stored.version.time.milliseconds.less(leads.leadMs) + ttlMs
+        return dueMs.distance(to: expiryMs).magnitude <= configuration.clockDriftMaxMs
     }
 
     /// Waits until this client's stamps are later than a millisecond. Returns false if that would take longer than `waitMsMax`.

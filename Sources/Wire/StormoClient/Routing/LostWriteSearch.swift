@@ -82,13 +82,13 @@ final class LostWriteSearch: @unchecked Sendable {
 
     /// Looks for a write that another process lost, and that can get no further version.
     static func settle(
-        _ write: LostWrite, _ message: Message, _ engine: RouterEngine,
+        _ write: LostWrite, _ message: Message, permit: WritePermit?, _ engine: RouterEngine,
         completion: @escaping @Sendable (Result<WriteAnswer, ClientError>) -> Void
     ) {
         let timeoutMs = engine.configuration.operationTimeoutMs
         let operation = Operation(
             message: message, route: .key(write.key), safety: .once, timeoutMs: timeoutMs, attemptMs: timeoutMs,
-            completion: .write(completion))
+            permit: permit, completion: .write(completion))
         let error = ClientError.outcomeUnknown(
             "\(write.key) has changed since the first attempt, or its replicas do not respond")
         LostWriteSearch(.overwrite(write), of: operation, error, until: operation.deadline, engine).read()
@@ -159,8 +159,10 @@ final class LostWriteSearch: @unchecked Sendable {
             return Self.endUnknown(caller, error, engine)
         }
         let request = WriteRequest(key: write.key, consistency: .serial, change: change)
-        engine.send(.writeRequest(request), to: .key(write.key), safety: .once, trace: nil, within: caller.window) {
-            [self] result in
+        engine.send(
+            .writeRequest(request), to: .key(write.key), safety: .once, trace: nil, within: caller.window,
+            permit: caller.permit
+        ) { [self] result in
             guard case .success(.writeAnswer(let answer)) = result else {
                 return Self.endUnknown(caller, error, engine)
             }

@@ -79,6 +79,8 @@ final class Operation: @unchecked Sendable {
     var isBounded = false
     /// The stamps with which it may be sent; nil for any.
     let window: WriteWindow?
+    /// Nil for a read, and for a change that is not confined.
+    let permit: WritePermit?
     /// When it is tried again while it waits for a node.
     var retryAt = NIODeadline.uptimeNanoseconds(0)
     /// Rounds over all nodes that failed.
@@ -95,8 +97,9 @@ final class Operation: @unchecked Sendable {
 
     init(
         message: Message, route: Route, safety: Safety, timeoutMs: UInt64, attemptMs: UInt64,
-        traced: TracedOperation? = nil, window: WriteWindow? = nil, completion: Completion
+        traced: TracedOperation? = nil, window: WriteWindow? = nil, permit: WritePermit? = nil, completion: Completion
     ) {
+        self.permit = permit
         self.traced = traced
         self.window = window
         self.message = message
@@ -163,11 +166,22 @@ final class Operation: @unchecked Sendable {
         return .refused(.boundPassed, "the write missed the window of its write id: send it with an Idempotency-Key")
     }
 
+    /// How long after its stamp it can take effect if it is sent on this link. A producer's number and a topic's id fence a batch.
+    func lifetimeMs(on link: NodeLink, _ configuration: ClientConfiguration) -> UInt64 {
+        let hasBound =
+            window == nil ? configuration.findsLostWrites && mayBeBounded && link.takesBoundedWrites : isBounded
+        return hasBound || message.type == .produce ? FrameHeader.versionBoundMs : configuration.writeLifetimeMs
+    }
+
+    /// Gives it its whole time again, after a wait that was not for a node.
+    func restartTimeout() { deadline = .now() + .milliseconds(timeoutMs) }
+
     /// Gives the result to who waits, the first time.
     func complete(_ result: Result<Message, ClientError>) {
         guard let completion = completion.take() else { return }
         isDone = true
         traced?.end(message, result)
+        if let permit, case .success(let response) = result, response.confirmsChange { permit.recordApplied() }
         completion.deliver(result)
     }
 
@@ -185,7 +199,7 @@ final class Operation: @unchecked Sendable {
         isDone = true
         return Operation(
             message: message, route: route, safety: safety, timeoutMs: UInt64(timeoutMs), attemptMs: UInt64(attemptMs),
-            traced: traced, window: window, completion: completion)
+            traced: traced, window: window, permit: permit, completion: completion)
     }
 
     func hasTried(_ node: NodeID) -> Bool { firstTried == node || othersTried.contains(node) }

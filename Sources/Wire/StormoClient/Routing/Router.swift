@@ -123,14 +123,14 @@ extension RouterEngine {
     /// up.
     func send(
         _ message: Message, to route: Route, safety: Safety, trace: TraceContext?, within window: WriteWindow? = nil,
-        completion: @escaping @Sendable (Result<Message, ClientError>) -> Void
+        permit: WritePermit? = nil, completion: @escaping @Sendable (Result<Message, ClientError>) -> Void
     ) {
-        send(message, to: route, safety: safety, trace: trace, within: window, .engine(completion))
+        send(message, to: route, safety: safety, trace: trace, within: window, permit: permit, .engine(completion))
     }
 
     func send(
         _ message: Message, to route: Route, safety: Safety, trace: TraceContext?, within window: WriteWindow? = nil,
-        _ completion: Operation.Completion
+        permit: WritePermit? = nil, _ completion: Operation.Completion
     ) {
         do throws(ClientError) { try RequestCheck.check(message) } catch { return completion.deliver(.failure(error)) }
         let timeoutMs = configuration.operationTimeoutMs
@@ -138,7 +138,7 @@ extension RouterEngine {
             Operation(
                 message: message, route: route, safety: safety, timeoutMs: timeoutMs,
                 attemptMs: ClientLimits.attemptMs(timeoutMs),
-                traced: TracedOperation(spans, place: configuration.name, in: trace), window: window,
+                traced: TracedOperation(spans, place: configuration.name, in: trace), window: window, permit: permit,
                 completion: completion))
     }
 
@@ -154,10 +154,11 @@ extension RouterEngine {
         let attemptMs = ClientLimits.attemptMs(timeoutMs) + waitMs
         // A long poll is not traced, because nodes would list its span as slow.
         let traced = waitMs == 0 ? TracedOperation(spans, place: configuration.name) : nil
+        let permit = message.isChange ? WritePermit.current : nil
         let make = { (continuation: CheckedContinuation<Result<Message, ClientError>, Never>) in
             Operation(
                 message: message, route: route, safety: safety, timeoutMs: timeoutMs + waitMs, attemptMs: attemptMs,
-                traced: traced, window: window, completion: .caller(continuation))
+                traced: traced, window: window, permit: permit, completion: .caller(continuation))
         }
         // Only long polls are worth a handler for cancellation; everything else ends soon by itself.
         guard waitMs > 0 else {

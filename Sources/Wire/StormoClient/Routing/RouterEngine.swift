@@ -171,6 +171,11 @@ final class RouterEngine: @unchecked Sendable {
         let time = time ?? clock.now()
         if let refusal = operation.refusal(on: link, stamped: time) { return fail(operation, refusal) }
         guard operation.largeBytes == 0 || link.takesLargeWrite else { return hold(operation, for: link, now) }
+        if let permit = operation.permit,
+            !permit.admitWrite(settledAtMs: time.milliseconds + operation.lifetimeMs(on: link, configuration))
+        {
+            return renew(permit, for: operation)
+        }
         guard let id = link.requests.insert(operation) else {
             counters.count(.overloaded)
             return fail(
@@ -189,6 +194,16 @@ final class RouterEngine: @unchecked Sendable {
             isBounded: operation.isBounded && (operation.isOnce || connection.features.contains(.sixthRelease)),
             stamp: (time, epoch))
         if !exchange(&connection.awaitsFlush, with: true) { unflushed.append(connection) }
+    }
+
+    private func renew(_ permit: WritePermit, for operation: Operation) {
+        permit.renew { error in
+            self.eventLoop.execute {
+                if let error { return self.fail(operation, error) }
+                operation.restartTimeout()
+                self.send(operation)
+            }
+        }
     }
 
     /// Keeps a large write out of a full connection. Here `finalOverload` can refuse it, whereas in the socket it could time out.

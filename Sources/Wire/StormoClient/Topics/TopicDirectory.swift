@@ -138,17 +138,16 @@ final class TopicDirectory: Sendable {
         return merged.values.sorted { $0.name < $1.name }
     }
 
-    /// Deletes a topic; nothing when it does not exist. Deleting twice does no harm, so it may be asked twice.
+    /// Deletes a topic; nothing when it does not exist.
     func delete(_ name: String) async throws(ClientError) {
         guard !name.isEmpty else {
             throw .refused(.invalid, "a topic has a name of 1 to \(WireLimits.nameBytesMax) bytes")
         }
         state.withLock { $0.topics[name] = nil }
         do throws(ClientError) {
-            guard
-                case .deleted = try await engine.send(
-                    .deleteTopic(DescribeTopics(name: name)), to: .anyNode, safety: .repeatable)
-            else { throw Router.unexpectedAnswer }
+            guard case .deleted = try await engine.change(.deleteTopic(DescribeTopics(name: name))) else {
+                throw Router.unexpectedAnswer
+            }
         } catch {
             if case .refused(.unknownTopic, _) = error { return }
             throw error
@@ -161,7 +160,7 @@ final class TopicDirectory: Sendable {
         let before = try? await askedNow(name)
         let request = Message.alterTopic(CreateTopic(name: name, configuration: configuration))
         let askedAt = NIODeadline.now()
-        guard case .topics(let answer) = try await engine.send(request, to: .anyNode, safety: .repeatable),
+        guard case .topics(let answer) = try await engine.change(request),
             let topic = answer.topics.first(where: { $0.name == name })
         else { throw Router.unexpectedAnswer }
         keep(topic, askedAt: askedAt)
@@ -211,8 +210,7 @@ final class TopicDirectory: Sendable {
     private func create(_ name: String, _ configuration: TopicConfiguration) async throws(ClientError) -> TopicInfo {
         let request = Message.createTopic(CreateTopic(name: name, configuration: configuration))
         let askedAt = NIODeadline.now()
-        // Asks for a topic to exist: asking twice makes one.
-        guard case .topics(let answer) = try await engine.send(request, to: .anyNode, safety: .repeatable),
+        guard case .topics(let answer) = try await engine.change(request),
             let topic = answer.topics.first(where: { $0.name == name })
         else { throw Router.unexpectedAnswer }
         keep(topic, askedAt: askedAt)

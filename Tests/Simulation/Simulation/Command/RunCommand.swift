@@ -18,6 +18,7 @@ struct RunCommand: AsyncParsableCommand {
     @Flag(help: "Clients store, replace and cancel delayed records beside a schedule.") var timers = false
     @Flag(help: "The clocks of one, most or all hosts leap, under running nodes and at a start.") var clocks = false
     @Flag(help: "Clients retry puts and publishes by their write ids.") var retries = false
+    @Flag(help: "Clients repeat requests with idempotency keys through gateways that fail.") var claims = false
     @Flag(help: "A queue and its topic go through restores, unclean elections and late retries.") var recoveries = false
     @Flag(help: "The ring grows and shrinks, and a topic is altered.") var shapes = false
     @Flag(help: "Scripts let a cluster age, slow its disks and move its promises.") var drills = false
@@ -48,6 +49,7 @@ struct RunCommand: AsyncParsableCommand {
         if backups { return .backups }
         if clocks { return .clocks }
         if retries { return .retries }
+        if claims { return .claims }
         if recoveries { return .recoveries }
         if shapes { return .shapes }
         if drills { return .drills }

@@ -34,12 +34,29 @@ final class RetryRun {
             for round: UInt64 in 0..<12 { after(ms: round * 2_000) { changes.begin(round: round) } }
             for _ in 0..<80 { after(ms: pick(0...16_000), locks.step) }
         }
-        let endMs = cluster.nowMs + 60_000
-        while !timers.isEmpty, cluster.nowMs < endMs { advance() }
-        (timers, requests) = ([], [:])
+        play(forMs: 60_000)
         let failures =
             puts.failures + publishes.failures(given: scene.log()?.records ?? []) + changes.failures + locks.failures
         return RunResult(failures: failures, digest: cluster.answersDigest, trace: cluster.trace)
+    }
+
+    /// The workload of idempotency keys.
+    func runClaims() -> RunResult {
+        let programs = (0..<24).map { KeyedCalls(run: self, number: $0) }
+        for program in programs { after(ms: pick(0...2_000), program.begin) }
+        if crashesNodes { for round: UInt64 in 0..<6 { after(ms: round * 9_000 + pick(0...4_000), crashNode) } }
+        play(forMs: 150_000)
+        var failures = programs.compactMap(\.failure)
+        if programs.allSatisfy({ $0.successes == 0 }) {
+            failures.append(Failure(check: "progress", detail: "no call succeeded"))
+        }
+        return RunResult(failures: failures, digest: cluster.answersDigest, trace: cluster.trace)
+    }
+
+    private func play(forMs ms: UInt64) {
+        let endMs = cluster.nowMs + ms
+        while !timers.isEmpty, cluster.nowMs < endMs { advance() }
+        (timers, requests) = ([], [:])
     }
 
     func pick(_ range: ClosedRange<UInt64>) -> UInt64 { dice.pick(range) }

@@ -95,6 +95,7 @@ package final class Simulator: ClusterObserver, ClusterDriver {
             switch scenario.workload {
             case .clocks: ClockRun(seed: seed).run()
             case .retries: RetryRun(seed: seed, isTracing: isTracing).run()
+            case .claims: RetryRun(seed: seed, isTracing: isTracing).runClaims()
             case .shapes: ShapeRun(seed: seed, isTracing: isTracing).run()
             case .recoveries: RecoveryRun(seed: seed, isTracing: isTracing).run()
             case .timers: TimerRun(seed: seed, isTracing: isTracing).run()

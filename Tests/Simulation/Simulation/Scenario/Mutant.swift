@@ -1,3 +1,4 @@
+package import Claims
 package import NodeCore
 package import QueueCore
 package import Wire
@@ -10,11 +11,12 @@ package enum Mutant: CaseIterable, Sendable {
     case timer(TimerMutation)
     case retry(RetryMutation)
     case recovery(RecoveryMutation)
+    case claim(ClaimMutation)
 
     package static let allCases: [Mutant] =
         Mutation.allCases.map(node) + QueueMutation.allCases.map(queue) + TransactionMutation.allCases.map(transaction)
         + TimerMutation.allCases.map(timer) + RetryMutation.allCases.map(retry)
-        + RecoveryMutation.allCases.map(recovery)
+        + RecoveryMutation.allCases.map(recovery) + ClaimMutation.allCases.map(claim)
 
     package var name: String {
         switch self {
@@ -24,6 +26,7 @@ package enum Mutant: CaseIterable, Sendable {
         case .timer(let mutation): mutation.rawValue
         case .retry(let mutation): mutation.rawValue
         case .recovery(let mutation): mutation.rawValue
+        case .claim(let mutation): mutation.rawValue
         }
     }
 

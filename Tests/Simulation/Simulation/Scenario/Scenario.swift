@@ -61,7 +61,8 @@ package struct Scenario: Sendable {
         self.seed = seed
         self.workload = workload
         switch workload {
-        case .registers, .groups, .queues, .timers, .clocks, .retries, .recoveries, .shapes, .drills: drawCluster()
+        case .registers, .groups, .queues, .timers, .clocks, .retries, .claims, .recoveries, .shapes, .drills:
+            drawCluster()
         case .logs, .transactions, .backups: drawLogCluster()
         }
         limits.transactions.searchesUnasked = false
@@ -79,7 +80,7 @@ package struct Scenario: Sendable {
         skewMs = drawnSkews()
         switch workload {
         case .registers: drawClients()
-        case .timers, .clocks, .retries, .recoveries, .shapes, .drills: break
+        case .timers, .clocks, .retries, .claims, .recoveries, .shapes, .drills: break
         case .logs, .backups:
             drawLogClients()
             drawLostTail()

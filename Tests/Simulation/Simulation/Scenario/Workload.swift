@@ -21,6 +21,8 @@ package enum Workload: CaseIterable, Sendable {
     case clocks
     /// Puts and publishes with write ids. `RetryRun` takes only the seed from the scenario.
     case retries
+    /// Requests with idempotency keys through gateways that die and freeze. `RetryRun` takes only the seed from the scenario.
+    case claims
     /// Restores, unclean elections and late retries. `RecoveryRun` takes only the seed from the scenario.
     case recoveries
     /// Resized rings and altered topics. `ShapeRun` takes only the seed from the scenario.
@@ -36,6 +38,7 @@ package enum Workload: CaseIterable, Sendable {
         case .queue: self = .queues
         case .transaction: self = .transactions
         case .retry: self = .retries
+        case .claim: self = .claims
         case .recovery(.minimumNeverRises), .recovery(.minimumNeverFalls), .recovery(.minimumRisesBeforeCopy),
             .recovery(.alterationUnannounced):
             self = .shapes

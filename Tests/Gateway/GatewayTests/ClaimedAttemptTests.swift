@@ -1,0 +1,99 @@
+import Claims
+import HTTPTypes
+import StormoClient
+import Synchronization
+import TestKit
+import Testing
+import Wire
+
+@testable import Gateway
+@testable import GatewayTestKit
+
+/// What a gateway does while it holds the claim of an idempotency key. The simulator's `--claims` covers the rules themselves.
+@Suite(.timeLimit(.minutes(2))) struct ClaimedAttemptTests {
+    private static let register = Key.system("idempotent/\(Hex.fixed(XXH64.hash(Array("admin-token".utf8))))/k")
+    private static let headers = ["Idempotency-Key: k"]
+
+    private func withRoute(
+        _ handler: @escaping @Sendable (Call, StormoClient) async throws -> Void,
+        _ body: (RealGateway) async throws -> Void
+    ) async throws {
+        func extensions(_ context: GatewayContext) -> [GatewayExtension] {
+            var added = GatewayExtension()
+            let operation = Operation("work", .keys, "Works.", idempotencyKey: .isRepeatable, answers: [])
+            added.routes = [
+                Route(.post, "/work", .client, operation) { [client = context.client] call in
+                    try await handler(call, client)
+                    return Response(status: .noContent)
+                }
+            ]
+            return [added]
+        }
+        try await RealGateway.with(extensions: extensions) { try await body($0) }
+    }
+
+    private static func outlastClaim(_ client: StormoClient) async {
+        let lengthMs = client.configuration.writeLifetimeMs + client.configuration.operationTimeoutMs
+        _ = await client.waitUntil(after: client.hybridTime.milliseconds + lengthMs, waitMsMax: 2 * lengthMs)
+    }
+
+    @Test func `a slow handler renews its claim, and its response is stored`() async throws {
+        try await withRoute { _, client in
+            await Self.outlastClaim(client)
+            try await client.put(Key("a"), [1])
+        } _: { gateway in
+            #expect(try await gateway.call("POST /work", headers: Self.headers).status == "204")
+            #expect(try await gateway.client.get(Key("a"))?.value == [1])
+            let again = try await gateway.call("POST /work", headers: Self.headers)
+            #expect(again.headers.contains("idempotency-replayed: true"))
+        }
+    }
+
+    @Test func `a handler whose claim was taken over writes nothing more`() async throws {
+        try await withRoute { _, client in
+            try await client.put(Self.register, StoredClaim(request: "", holder: "next", untilMs: 0, number: 1).bytes)
+            await Self.outlastClaim(client)
+            try await client.put(Key("a"), [1])
+        } _: { gateway in
+            #expect(try await gateway.call("POST /work", headers: Self.headers).status == "504")
+            #expect(try await gateway.client.get(Key("a")) == nil)
+        }
+    }
+
+    @Test func `a failure after a write is an unknown outcome, and the retry is resumed`() async throws {
+        try await withRoute { call, client in
+            guard !call.isResumed else { return }
+            try await client.put(Key("a"), [1])
+            throw ClientError.noQuorum("too few")
+        } _: { gateway in
+            #expect(try await gateway.call("POST /work", headers: Self.headers).status == "504")
+            #expect(try await gateway.call("POST /work", headers: Self.headers).status == "204")
+        }
+    }
+
+    @Test(arguments: ["retries", "retried", "caller"])
+    func `a refusal is stored unless the caller may use its key again`(scope: String) async throws {
+        try await RealGateway.with { gateway in
+            let headers = Self.headers + ["Idempotency-Scope: \(scope)", "If-None-Match: *"]
+            try await gateway.client.put(Key("seat"), [1])
+            #expect(try await gateway.call("PUT /kv/seat", #"{"value":2}"#, headers: headers).status == "412")
+            try await gateway.client.delete(Key("seat"))
+            let late = try await gateway.call("PUT /kv/seat", #"{"value":2}"#, headers: headers)
+            #expect(late.status == (scope == "caller" ? "200" : "412"))
+        }
+    }
+
+    @Test func `the response that an earlier release has stored is replayed`() async throws {
+        try await RealGateway.with { gateway in
+            let request = Hex.fixed(XXH64.hash(Array("DELETE /kv/a\n".utf8)))
+            let stored = """
+                {"request":"\(request)","claim":"00000000000000aa","until":1798000000000,"number":"0000000000000007",\
+                "status":204,"headers":{},"body":""}
+                """
+            try await gateway.client.put(Self.register, Array(stored.utf8))
+            try await gateway.client.put(Key("a"), [1])
+            #expect(try await gateway.call("DELETE /kv/a", headers: Self.headers).status == "204")
+            #expect(try await gateway.client.get(Key("a")) != nil)
+        }
+    }
+}
