@@ -68,7 +68,7 @@ export class Attempts {
   choose(now: number): [Gateway, number] {
     const [gateway, readyAt] = [...this.#readyAt].reduce((best, other) => other[1] < best[1] ? other : best);
     const start = Math.max(now, readyAt);
-    const couldApplyTwice = this.#isUnknown && this.#request.idempotencyKey === false;
+    const couldApplyTwice = this.isUnknown && this.#request.idempotencyKey === false;
     if (couldApplyTwice || (this.#count > 0 && start >= this.#deadline)) throw this.#failure();
     return [gateway, start - now];
   }
@@ -89,21 +89,29 @@ export class Attempts {
       if (this.#unknownResponses >= UNKNOWN_RESPONSES_MAX) throw this.#failure();
     } else if (error instanceof Unavailable) {
       this.#retryAfter = delay;
-      if (!this.#isUnknown) this.#problem = error.problem;
+      if (!this.isUnknown) this.#problem = error.problem;
+      if (!this.isUnknown && this.#request.givesUpOn?.includes(error.code ?? "")) throw this.#failure();
       // A rate limit asks the client to slow down, not to move its load to the next gateway.
       if (response.status === 429) this.#readyAt.forEach((at, other) => this.#readyAt.set(other, Math.max(at, now + delay)));
     } else {
       error.followsLostAttempt = this.#mayHaveApplied;
-      // A gateway checks the token before it looks for an earlier attempt, so a denial says nothing about one.
-      // Nor does the refusal of a valid retry by write id, whose topic may have been deleted since.
-      const settlesNothing = error instanceof Denied || (this.#isRetry && !isInvalid(error));
-      throw settlesNothing && this.#isUnknown ? this.#failure() : error;
+      throw this.isUnknown && !this.#settlesLostAttempts(error) ? this.#failure() : error;
     }
+  }
+
+  /** Whether a refusal also holds for an attempt that has acted unseen, or is still on its way. */
+  #settlesLostAttempts(refusal: StormoError): boolean {
+    if (isInvalid(refusal) || refusal.code === "transaction_refused") return true;
+    // A gateway checks the token before it looks for an earlier attempt.
+    if (refusal instanceof Denied) return false;
+    // The gateway stores a refusal only for a generated key, and a transaction stores only its own.
+    const isStored = !(this.#isRetry || typeof this.#request.idempotencyKey === "string" || this.#request.path === "/txn");
+    return isStored || (refusal.code === "idempotency_key_reused" && !this.#isRetry);
   }
 
   /** Returns the error for a request that was interrupted. Closing the client does not settle a write that was sent. */
   afterInterruption(cause: unknown): unknown {
-    if (!(cause instanceof ClientClosed && this.#isUnknown)) return cause;
+    if (!(cause instanceof ClientClosed && this.isUnknown)) return cause;
     const error = new ClosedInDoubt(`${this.what} may or may not have taken effect (${cause.message})`, this.#problem);
     error.idempotencyKey = this.#key;
     return error;
@@ -114,14 +122,14 @@ export class Attempts {
     this.#readyAt.set(gateway, earliest + backoff(Math.floor(this.#count++ / this.#readyAt.size)));
   }
 
-  get #isUnknown(): boolean {
+  get isUnknown(): boolean {
     return this.#mayHaveApplied && this.#request.safety !== "read";
   }
 
   #failure(): StormoError {
     const reasons = [...this.#reasons].map(([{ url }, reason]) => `${url}: ${reason}`).join("; ") ||
       (this.#problem.detail ?? "no response");
-    const error = this.#isUnknown
+    const error = this.isUnknown
       ? new OutcomeUnknown(`${this.what} may or may not have taken effect (${reasons})`, this.#problem)
       : new Unavailable(`${this.what} failed (${reasons})`, this.#problem);
     error.retryAfter = this.#retryAfter;

@@ -1,7 +1,7 @@
-import { errorOf, isRefusal, type StormoError } from "./errors.ts";
+import { errorOf, isRefusal, Refused, type StormoError, Unavailable } from "./errors.ts";
 import { type Document, parse, stringify, type Value } from "./json.ts";
 import { checkHeader, CONFLICTS_SHARE, type Connected, type Keyed, type Session, type Timed } from "./session.ts";
-import { readKey, writeKey } from "./sharing.ts";
+import { readKey, writeAlone, writeKey } from "./sharing.ts";
 import { backoff, now } from "./time.ts";
 import { listOf, optionalTime, segment, type Stored, storedOf, valueMember } from "./values.ts";
 
@@ -9,6 +9,8 @@ import { listOf, optionalTime, segment, type Stored, storedOf, valueMember } fro
 const KEYS_PER_READ = 300;
 /** The version of a write that another one replaced at once. As `ifVersion` it matches no key. */
 const SUPERSEDED = "superseded";
+/** The causes of a 503 that stop a transaction, but perhaps not a conditional put. */
+const TRANSACTION_OBSTACLES = ["upgrade_required", "read_only", "contended"];
 
 export interface Entry<T = Value> extends Stored<T> {
   key: string;
@@ -152,13 +154,29 @@ export async function update<T = Value>(
     const entry = await get.call({ session }, key);
     const value = await session.callApplication(() => change(entry ? entry.value : structuredClone(options.default ?? null)));
     try {
-      await put.call({ session }, key, value, { ttl: options.ttl, ifVersion: entry?.version, ifAbsent: !entry });
+      await replace(session, { put: key, value, ttl: options.ttl, ifVersion: entry?.version, ifAbsent: !entry }, deadline);
       return value;
     } catch (error) {
-      if (!isRefusal(error, "precondition_failed") || now() >= deadline) throw error;
+      const mayRepeat = isRefusal(error, "transaction_refused") || (isRefusal(error, "precondition_failed") && now() < deadline);
+      if (!mayRepeat) throw error;
     }
     await session.pause(Math.min(backoff(conflicts) / 5, deadline - now()));
   }
+}
+
+/** Prefers a transaction, whose outcome is known even if its gateway dies. A conditional put reports any lasting error. */
+async function replace(session: Session, write: Put, deadline: number): Promise<void> {
+  const check = write.ifAbsent ? { key: write.put, absent: true } : { key: write.put, version: write.ifVersion };
+  const body = { checks: [check], writes: [writeDocument(write)] };
+  try {
+    await session.call("POST", "/txn", "keyed", { body, givesUpOn: TRANSACTION_OBSTACLES });
+    return;
+  } catch (error) {
+    const isObstacle = error instanceof Unavailable && TRANSACTION_OBSTACLES.includes(error.code ?? "");
+    const isOutdated = isRefusal(error, "transaction_refused") && now() < deadline;
+    if (isOutdated || !(error instanceof Refused || isObstacle)) throw error;
+  }
+  await put.call({ session }, write.put, write.value, write);
 }
 
 /** Adds to a 64-bit integer and returns the sum, as a bigint beyond 2^53. A missing key counts as 0; only then does `ttl` apply. */
@@ -176,7 +194,8 @@ export async function increment(
 
 /** Lets a key expire `ttl` seconds from now, or never. The version changes. Throws NotFound if the key is gone. */
 export async function touch(this: Connected, key: string, ttl: number | null, options?: Timed): Promise<void> {
-  await this.session.limited(options).call("POST", "/kv/touch", "repeatable", { body: { key, ttl } });
+  const body = stringify({ key, ttl });
+  await writeAlone(this.session.limited(options), { method: "POST", path: "/kv/touch", safety: "keyed", body });
 }
 
 /** Deletes the keys under a non-empty prefix, not atomically. Returns their number, without those of a lost response. */
@@ -185,7 +204,7 @@ export async function deletePrefix(this: Connected, prefix: string, options?: Ti
   let deleted = 0;
   let cursor: string | undefined;
   do {
-    const page = await session.call("DELETE", "/kv", "repeatable", { query: { prefix, cursor } });
+    const page = await session.call("DELETE", "/kv", "keyed", { query: { prefix, cursor } });
     deleted += page.deleted;
     cursor = page.next_cursor;
   } while (cursor);

@@ -129,7 +129,7 @@ export async function createQueue(
 ): Promise<void> {
   const { start, ordered, ownsTopic } = options;
   const body = { ...settingsDocument(options), topic, from: start, ordered, owns_topic: ownsTopic };
-  await this.session.limited(options).call("PUT", pathOf(queue), "repeatable", { body });
+  await this.session.limited(options).call("PUT", pathOf(queue), "keyed", { body });
 }
 
 /** Changes the given settings, and keeps the queue's progress. A paused queue hands out nothing, but its running jobs go on. */
@@ -139,7 +139,7 @@ export async function alterQueue(
   changes: QueueSettings & { paused?: boolean } & Timed,
 ): Promise<Queue> {
   const body = { ...settingsDocument(changes), paused: changes.paused };
-  return await this.session.limited(changes).call("PATCH", pathOf(queue), "repeatable", { body }) as Queue;
+  return await this.session.limited(changes).call("PATCH", pathOf(queue), "keyed", { body }) as Queue;
 }
 
 /** Returns a queue's settings and counts. Throws NotFound if it does not exist. */

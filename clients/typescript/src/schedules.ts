@@ -112,7 +112,7 @@ export async function putSchedule(
 ): Promise<Schedule> {
   const { cron, timeZone, missed } = options;
   const body = { topic, cron, time_zone: timeZone, missed, record: recordDocument({ ...options, value }) };
-  return await this.session.limited(options).call("PUT", `/schedules/${segment(name)}`, "repeatable", { body }) as Schedule;
+  return await this.session.limited(options).call("PUT", `/schedules/${segment(name)}`, "keyed", { body }) as Schedule;
 }
 
 /** Returns a schedule's settings and its next times. Throws NotFound if it does not exist. */

@@ -9,7 +9,7 @@ import { after, checkSeconds, now, onAbort, PAUSE_MAX, PAUSE_MIN, sleep } from "
 import { Disconnection, type HeaderValues, type Incoming, nodeDispatcher } from "./transport.ts";
 import { refusesParameter, WriteIds } from "./write-ids.ts";
 
-/** An attempt outlasts the 5 s for which a gateway waits for an earlier attempt with the same Idempotency-Key. */
+/** An attempt outlasts the 6.5 s for which a gateway waits for an earlier attempt with the same Idempotency-Key. */
 export const ATTEMPT_MAX = 10;
 /** The longest wait of one request for a lock. A longer wait takes several requests. */
 export const POLL_MAX = 30;
@@ -51,7 +51,7 @@ export type Query = { [name: string]: string | number | boolean | undefined };
 export interface Request extends Keyed, Abortable {
   method: string;
   path: string;
-  /** Why it may be repeated. A harmless repetition saves the two replicated writes that an Idempotency-Key costs. */
+  /** Why it may be repeated. A token or a receipt makes a repeatable one harmless, even after the program's next call. */
   safety: "read" | "repeatable" | "keyed";
   /** A document, or its JSON text. */
   body?: Document | string;
@@ -63,6 +63,8 @@ export interface Request extends Keyed, Abortable {
   timeout?: number;
   /** Whether the body of a successful response stays open. */
   streams?: boolean;
+  /** The codes of a 503 for which the caller has another way. The request ends at once unless its outcome is in doubt. */
+  givesUpOn?: string[];
 }
 
 export interface Reply {
@@ -98,7 +100,7 @@ function idempotencyHeaders({ safety, idempotencyKey: key }: Request): HeaderVal
   if (key !== undefined) {
     throw new TypeError(`idempotencyKey must be a string, false for no key, or undefined for a generated one; found ${key}`);
   }
-  // A generated key is never used after a response, so the gateway may store that response later.
+  // A generated key is never used after a response, so the gateway may store that response later, and stores refusals too.
   return { "Idempotency-Key": crypto.getRandomValues(new Uint32Array(4)).join("-"), "Idempotency-Scope": "retries" };
 }
 
@@ -270,7 +272,7 @@ export class Session {
     const { method, signal, streams, wait = 0, timeout = this.timeout } = request;
     const retryId = earlier?.retryId;
     const keyed = retryId ? undefined : idempotencyHeaders(request);
-    const headers = { ...(request.body ? this.#jsonHeaders : this.#headers), ...request.headers, ...keyed };
+    let headers: HeaderValues = { ...(request.body ? this.#jsonHeaders : this.#headers), ...request.headers, ...keyed };
     const outgoingOf = (request: Request) => {
       const body = typeof request.body === "object" ? stringify(request.body) : request.body;
       return { method, target: retryId ? `${request.path}?retry=${retryId}` : targetOf(request), headers, body, streams };
@@ -287,6 +289,10 @@ export class Session {
     }
     for (let waitLeft = wait;;) {
       const gateway = attempts ? await this.#awaitTurn(attempts, signal) : this.#shared.gateways[0];
+      if (attempts?.isUnknown && headers["Idempotency-Scope"] === "retries") {
+        headers = { ...headers, "Idempotency-Scope": "retried" };
+        outgoing = { ...outgoing, headers };
+      }
       // The body of a keyed request must not change, so only a read's wait can shrink to what is left of it.
       if (attempts && wait > 0 && request.safety === "read") {
         outgoing = outgoingOf(withWait(request, waitLeft = Math.max(0, deadline - timeout - now())));

@@ -63,8 +63,8 @@ export async function appendRecord(session: Session, key: string | undefined, en
   return document.offsets?.[0] ?? document;
 }
 
-/** Publishes the records of one call, which shares its request with no other. */
-export async function appendRecords(session: Session, request: Request & { body: string }): Promise<Document> {
+/** Posts a call that can have a write id, but shares its request with no other. */
+export async function writeAlone(session: Session, request: Request & { body: string }): Promise<Document> {
   const began = now();
   const writeId = request.idempotencyKey === undefined && session.sendsOnce && session.writeIds.make(began);
   if (!writeId) return await sendAlone(session, request);

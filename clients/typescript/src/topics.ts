@@ -2,7 +2,7 @@ import { BATCH_CHARACTERS_MAX } from "./batching.ts";
 import { RecordsLost } from "./errors.ts";
 import { type Document, stringify, type Value } from "./json.ts";
 import type { Abortable, Connected, Keyed, Request, Session, Timed } from "./session.ts";
-import { appendRecord, appendRecords } from "./sharing.ts";
+import { appendRecord, writeAlone } from "./sharing.ts";
 import { type ServerEvent, subscribe } from "./streams.ts";
 import { fromBase64, segment, type Stored, storedOf, textOrBytes, toBase64, valueMember } from "./values.ts";
 
@@ -138,7 +138,7 @@ export async function createTopic(this: Connected, topic: string, options: Topic
     retention_bytes: options.retentionBytes,
     cleanup: options.cleanup,
   };
-  await this.session.limited(options).call("PUT", topicPath(topic), "repeatable", { body });
+  await this.session.limited(options).call("PUT", topicPath(topic), "keyed", { body });
 }
 
 /** Returns a topic's configuration and partitions, as the gateway describes them. */
@@ -181,7 +181,7 @@ export async function publishMany(
     return stringify(recordDocument(record));
   });
   if (entries.length === 0) return [];
-  return (await appendRecords(this.session.limited(options), publishRequest(topic, entries.join(","), options))).offsets;
+  return (await writeAlone(this.session.limited(options), publishRequest(topic, entries.join(","), options))).offsets;
 }
 
 /** Returns records of a partition from `offset`, from `time`, or from its first. Waits up to `wait` seconds (30 at most). */

@@ -22,13 +22,15 @@ from ._documents import (
     value_member,
 )
 from ._effects import Plan, Source, Wait
-from ._errors import Conflict, NotFound, StormoError, error_of
+from ._errors import Conflict, NotFound, Refused, StormoError, Unavailable, error_of
 from ._session import CONFLICTS_SHARE, IdempotencyKey, Request, Safety, Session, check_header, pause
 
 # This many keys fit into a body of 1 MiB even if each has 512 bytes that all need escapes.
 KEYS_PER_READ = 300
 # The version of a write that another one replaced at once. It matches no key, whereas `if_version=None` would match all.
 SUPERSEDED = "superseded"
+# The causes of a 503 that stop a transaction, but perhaps not a conditional put.
+TRANSACTION_OBSTACLES = ("upgrade_required", "read_only", "contended")
 
 
 @dataclass(frozen=True)
@@ -200,13 +202,29 @@ def update(
         entry = yield from get(session, key)
         value = session.call_application(change, entry.value if entry else copy.deepcopy(default))
         try:
-            yield from put(session, key, value, ttl=ttl, if_version=entry.version if entry else None, if_absent=not entry)
+            yield from _replace(session, key, entry, value, ttl, deadline)
             break
         except Conflict as error:
-            if error.code != "precondition_failed" or session.runtime.now() >= deadline:
+            if error.code != "transaction_refused" and (error.code != "precondition_failed" or session.runtime.now() >= deadline):
                 raise
         yield Wait(min(pause(conflicts) / 5, max(0, deadline - session.runtime.now())))
     return value
+
+
+def _replace(session: Session, key: str, entry: Entry | None, value: object, ttl: float | None, deadline: float) -> Plan[None]:
+    """Prefers a transaction, whose outcome is known even if its gateway dies. A conditional put reports any lasting error."""
+    check = {"key": key, "version": entry.version} if entry else {"key": key, "absent": True}
+    body = {"checks": [check], "writes": [{"key": key, **value_member(value), **present(ttl=ttl)}]}
+    try:
+        yield from session.call(Request("POST", "/txn", Safety.KEYED, body, gives_up_on=TRANSACTION_OBSTACLES))
+        return
+    except Refused as error:
+        if error.code == "transaction_refused" and session.runtime.now() < deadline:
+            raise
+    except Unavailable as error:
+        if error.code not in TRANSACTION_OBSTACLES:
+            raise
+    yield from put(session, key, value, ttl=ttl, if_version=entry.version if entry else None, if_absent=not entry)
 
 
 def increment(
@@ -228,7 +246,7 @@ def increment(
 def touch(session: Session, key: str, ttl: float | None, *, timeout: float | None = None) -> Plan[None]:
     """Lets a key expire `ttl` seconds from now, or never. The version changes. Raises NotFound if the key is gone."""
     session = session.limited(timeout)
-    yield from session.call(Request("POST", "/kv/touch", Safety.REPEATABLE, {"key": key, "ttl": ttl}))
+    yield from _sharing.write_alone(session, "/kv/touch", encode({"key": key, "ttl": ttl}), None)
 
 
 def delete_prefix(session: Session, prefix: str, *, timeout: float | None = None) -> Plan[int]:
@@ -241,7 +259,7 @@ def delete_prefix(session: Session, prefix: str, *, timeout: float | None = None
     deleted = 0
     cursor = None
     while True:
-        page = yield from session.call(Request("DELETE", "/kv", Safety.REPEATABLE, query={"prefix": prefix, "cursor": cursor}))
+        page = yield from session.call(Request("DELETE", "/kv", Safety.KEYED, query={"prefix": prefix, "cursor": cursor}))
         deleted += int(page["deleted"])
         if (cursor := page["next_cursor"]) is None:
             return deleted

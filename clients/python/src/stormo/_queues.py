@@ -112,7 +112,7 @@ def create_queue(
     check_choice("start", start, "earliest", "latest")
     body = _settings(ack_wait, max_attempts, backoff, dead_letter_topic, max_run)
     body |= present(topic=topic, ordered=ordered, owns_topic=owns_topic or None, **{"from": start})
-    yield from session.call(Request("PUT", _path(queue), Safety.REPEATABLE, body))
+    yield from session.call(Request("PUT", _path(queue), Safety.KEYED, body))
 
 
 def describe_queue(session: Session, queue: str, *, timeout: float | None = None) -> Plan[dict[str, Any]]:
@@ -179,7 +179,7 @@ def alter_queue(
     """
     session = session.limited(timeout)
     body = _settings(ack_wait, max_attempts, backoff, dead_letter_topic, max_run) | present(paused=paused)
-    return session.call(Request("PATCH", _path(queue), Safety.REPEATABLE, body))
+    return session.call(Request("PATCH", _path(queue), Safety.KEYED, body))
 
 
 def peek(

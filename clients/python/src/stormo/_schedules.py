@@ -156,7 +156,7 @@ def put_schedule(
     check_choice("missed", missed, "one", "skip", "all")
     record = record_document(NewRecord(value, key=key, headers=headers))
     body = present(topic=topic, cron=cron, time_zone=time_zone, missed=missed, record=record)
-    return session.call(Request("PUT", _path(name), Safety.REPEATABLE, body))
+    return session.call(Request("PUT", _path(name), Safety.KEYED, body))
 
 
 def describe_schedule(session: Session, name: str, *, timeout: float | None = None) -> Plan[dict[str, Any]]:

@@ -25,7 +25,7 @@ IdempotencyKey: TypeAlias = str | Literal[False] | None
 log = logging.getLogger("stormo")
 
 # All durations are seconds.
-# An attempt outlasts the 5 s for which a gateway waits for an earlier attempt with the same Idempotency-Key.
+# An attempt outlasts the 6.5 s for which a gateway waits for an earlier attempt with the same Idempotency-Key.
 ATTEMPT_MAX = 10.0
 CONNECT_MAX = 2.0
 PAUSE_MIN = 0.05
@@ -54,7 +54,7 @@ class Safety(enum.Enum):
     """Why a request may be repeated."""
 
     READ = enum.auto()
-    # A repetition is harmless, so the request saves the two replicated writes that an Idempotency-Key costs.
+    # A token or a receipt makes a repetition harmless, even after the program's next call.
     REPEATABLE = enum.auto()
     KEYED = enum.auto()
 
@@ -75,6 +75,8 @@ class Request:
     streams: bool = False
     # Whether the response may be JSON's null, which becomes an empty document.
     may_be_null: bool = False
+    # The codes of a 503 for which the caller has another way. The request ends at once unless its outcome is in doubt.
+    gives_up_on: tuple[str, ...] = ()
 
 
 @dataclass(slots=True)
@@ -241,6 +243,8 @@ class Session:
             try:
                 if attempts:
                     index = yield from self._await_turn(attempts)
+                    if attempts.is_unknown and headers.get("Idempotency-Scope") == "retries":
+                        headers = {**headers, "Idempotency-Scope": "retried"}
                     # The body of a keyed request must not change, so only a read's wait can shrink to what is left of it.
                     if wait and request.safety is Safety.READ:
                         wait = max(0, deadline - timeout - now())
@@ -421,18 +425,29 @@ class Attempts:
                 raise self._failure()
         elif isinstance(error, Unavailable):
             self._retry_after = delay
-            if not self._is_unknown:
+            if not self.is_unknown:
                 self._problem = error.problem
+                if error.code in self._request.gives_up_on:
+                    raise self._failure()
             # A rate limit asks the client to slow down, not to move its load to the next gateway.
             if response.status == 429:
                 self._ready_at = {other: max(at, now + delay) for other, at in self._ready_at.items()}
-        # A gateway checks the token before it looks for an earlier attempt, so this refusal says nothing about one.
-        # Nor does the refusal of a valid retry by write id, whose topic may have been deleted since.
-        elif self._is_unknown and (isinstance(error, Denied) or (self._is_retry and not _is_invalid(error))):
+        elif self.is_unknown and not self._settles_lost_attempts(error):
             raise self._failure() from error
         else:
             error.follows_lost_attempt = self._may_have_applied
             raise error
+
+    def _settles_lost_attempts(self, refusal: StormoError) -> bool:
+        """Whether a refusal also holds for an attempt that has acted unseen, or is still on its way."""
+        if _is_invalid(refusal) or refusal.code == "transaction_refused":
+            return True
+        # A gateway checks the token before it looks for an earlier attempt.
+        if isinstance(refusal, Denied):
+            return False
+        # The gateway stores a refusal only for a generated key, and a transaction stores only its own.
+        is_stored = not (self._is_retry or isinstance(self._request.idempotency_key, str) or self._request.path == "/txn")
+        return is_stored or (refusal.code == "idempotency_key_reused" and not self._is_retry)
 
     def _postpone(self, index: int, reason: str, earliest: float) -> None:
         self._reasons[index] = reason
@@ -440,12 +455,12 @@ class Attempts:
         self.count += 1
 
     @property
-    def _is_unknown(self) -> bool:
+    def is_unknown(self) -> bool:
         return self._may_have_applied and self._request.safety is not Safety.READ
 
     def after_closing(self, closed: ClientClosed) -> ClientClosed:
         """Closing the client does not settle a write that was sent."""
-        if not self._is_unknown:
+        if not self.is_unknown:
             return closed
         error = ClosedInDoubt(f"{self.what} may or may not have taken effect ({closed})", self._problem)
         error.idempotency_key = self._key
@@ -455,7 +470,7 @@ class Attempts:
         reasons = "; ".join(f"{self._gateways[index]}: {reason}" for index, reason in self._reasons.items())
         reasons = reasons or str(self._problem.get("detail", "no response"))
         error: StormoError = Unavailable(f"{self.what} failed ({reasons})", self._problem)
-        if self._is_unknown:
+        if self.is_unknown:
             error = OutcomeUnknown(f"{self.what} may or may not have taken effect ({reasons})", self._problem)
             error.idempotency_key = self._key
         error.retry_after = self._retry_after
@@ -470,7 +485,7 @@ def _patience(timeout: float, left: float) -> float:
 def _idempotency_headers(key: IdempotencyKey) -> dict[str, str]:
     """Any Idempotency-Scope tells a balancer not to repeat the request, which would hide a lost attempt from the client."""
     if key is None:
-        # A generated key is never used after a response, so the gateway may store that response later.
+        # A generated key is never used after a response, so the gateway may store that response later, and stores refusals too.
         return {"Idempotency-Key": os.urandom(16).hex(), "Idempotency-Scope": "retries"}
     if key is False:
         return {"Idempotency-Scope": "caller"}

@@ -87,8 +87,8 @@ def append_record(
     return _perform(session, route, traced, key, alone) if given is None or given is False else _send_alone(session, alone())
 
 
-def append_records(session: Session, path: str, body: bytes, given: IdempotencyKey) -> Plan[Document]:
-    """Publishes the records of one call, which shares its request with no other."""
+def write_alone(session: Session, path: str, body: bytes, given: IdempotencyKey) -> Plan[Document]:
+    """Posts a call that can have a write id, but shares its request with no other."""
     request, now = Request("POST", path, Safety.KEYED, body, idempotency_key=given), session.runtime.now()
     if given is not None or not (write_id := session.write_ids.make(now)):
         return (yield from _send_alone(session, request))

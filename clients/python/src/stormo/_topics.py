@@ -151,7 +151,7 @@ def create_topic(
         retention_bytes=retention_bytes,
         cleanup=cleanup,
     )
-    yield from session.call(Request("PUT", topic_path(topic), Safety.REPEATABLE, body))
+    yield from session.call(Request("PUT", topic_path(topic), Safety.KEYED, body))
 
 
 def describe_topic(session: Session, topic: str, *, timeout: float | None = None) -> Plan[dict[str, Any]]:
@@ -220,7 +220,7 @@ def publish_many(
     body = {"records": [record_document(record) for record in records]}
     if not body["records"]:
         return []
-    document = yield from _sharing.append_records(session, f"{topic_path(topic)}/records", encode(body), idempotency_key)
+    document = yield from _sharing.write_alone(session, f"{topic_path(topic)}/records", encode(body), idempotency_key)
     return [Published(place["partition"], place["offset"]) for place in document["offsets"]]
 
 
