@@ -34,14 +34,16 @@ from peer_values import endless_values
 from queue_kit import cpu_seconds, prepare_process
 
 TURN_SECONDS = 0.06
-PYTHON_PUTS = """
+PYTHON_CALLS = """
 import os, sys, time
 sys.path.insert(0, {source!r})
 import stormo
 with stormo.Client({url!r}) as client:
+    client.create_topic("python", partitions=1)
+    client.put("python", 0)
     count, end, start = 0, time.monotonic() + {seconds}, time.process_time()
     while time.monotonic() < end:
-        client.put(f"python:{{count}}", count, idempotency_key={key})
+        client.{call}
         count += 1
     print(count, time.process_time() - start)
 """
@@ -101,10 +103,10 @@ def http(method):
     return measure
 
 
-def python(program, key=None):
+def python(program, call=None):
     def measure(cluster, seconds, _):
         source, before = str(HERE.parents[1] / "clients/python/src"), used(cluster)
-        text, _ = yield [sys.executable, "-c", program.format(source=source, url=cluster.url, seconds=seconds, key=key)]
+        text, _ = yield [sys.executable, "-c", program.format(source=source, url=cluster.url, seconds=seconds, call=call)]
         count, client_seconds = text.split()
         yield per_operation(used(cluster) - before, client_seconds, count)
 
@@ -120,9 +122,12 @@ WORKLOADS = {
     "put-256": bench("kv put", 256, "--keys", 100_000),
     "cas-256": bench("kv cas", 256),
     "publish-1000": bench("topic publish", 1_000, "--batch", 1),
-    "python-own-key": python(PYTHON_PUTS, "os.urandom(16).hex()"),
-    "python-default": python(PYTHON_PUTS, "None"),
-    "python-no-key": python(PYTHON_PUTS, "False"),
+    "python-own-key": python(PYTHON_CALLS, "put(f'python:{count}', count, idempotency_key=os.urandom(16).hex())"),
+    "python-default": python(PYTHON_CALLS, "put(f'python:{count}', count)"),
+    "python-no-key": python(PYTHON_CALLS, "put(f'python:{count}', count, idempotency_key=False)"),
+    "python-publish": python(PYTHON_CALLS, "publish('python', count)"),
+    "python-update": python(PYTHON_CALLS, "update('python', lambda value: value + 1)"),
+    "python-get-and-put-if": python(PYTHON_CALLS, "put('python', count, if_version=client.get('python').version)"),
     "python-jobs": python(PYTHON_JOBS),
 }
 

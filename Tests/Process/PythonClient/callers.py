@@ -197,7 +197,7 @@ class _Handler(http.server.BaseHTTPRequestHandler):
         for part in itertools.chain(body, [b""]):
             self.wfile.write(b"%x\r\n%b\r\n" % (len(part), part))
 
-    do_POST = do_PUT = do_DELETE = do_GET
+    do_POST = do_PUT = do_PATCH = do_DELETE = do_GET
 
 
 class ScriptedProxy(http.server.ThreadingHTTPServer):

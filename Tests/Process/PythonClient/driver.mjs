@@ -59,6 +59,10 @@ const composite = {
     if (method === "update") await client.update(key, double);
     else await client.transactWith([key], async ({ value }) => ({ writes: [{ put: key, value: await double(value) }] }));
   },
+  async addOne(method, key) {
+    if (method === "update") await client.update(key, (value) => value + 1);
+    else await client.transactWith([key], ({ value }) => ({ writes: [{ put: key, value: value + 1 }] }));
+  },
   async work(queues, options) {
     const result = { jobs: [], peak: 0, besideAlone: false };
     const running = new Set();

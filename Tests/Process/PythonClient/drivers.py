@@ -143,6 +143,12 @@ class Python:
         else:
             self._client.transact_with([key], lambda entry: stormo.Changes(writes=[stormo.Put(key, double(entry.value))]))
 
+    def do_add_one(self, method, key):
+        if method == "update":
+            self._client.update(key, lambda value: value + 1)
+        else:
+            self._client.transact_with([key], lambda entry: stormo.Changes(writes=[stormo.Put(key, entry.value + 1)]))
+
     def _act(self, job):
         """Does what the words of a job say, in its first attempt."""
         for action in job.value.split() if job.attempt == 1 else []:

@@ -19,6 +19,7 @@ SOAK_FAULTS = "kill kill-gateway kill-most kill-workers sick-topic pause cut ful
 TIERS = {
     "slow": (
         "BigHostInstallationTests", "InstallationTests", "InventoryTests", "SwiftPackageTests", "SiteLoss", "CeleryOracle",
+        "RetrySweep/whole",
         *(f"ReleasedClients/{release}/" for release in RELEASES[:-1]),
     ),
     "upgrade": ("Upgrade",),
@@ -70,7 +71,9 @@ def script_suites(program, earlier_program):
         tests_in("PythonClient/both-packages", "PythonClient", both),
         tests_in("PythonClient/worker-model", "PythonClient", "test_worker_model"),
         tests_in("PythonClient/sharing", "PythonClient", "test_sharing"),
-        tests_in("PythonClient/rest", "PythonClient", f"not ({both} or test_worker_model or test_sharing)"),
+        tests_in("PythonClient/rest", "PythonClient", f"not ({both} or test_worker_model or test_sharing or test_sweep)"),
+        tests_in("RetrySweep/sample", "PythonClient/test_sweep.py", "not test_whole_sweep"),
+        *(tests_in(f"RetrySweep/whole/{part}", "PythonClient/test_sweep.py", f"test_whole_sweep[{part}]", 1200) for part in range(8)),
         tests_in("MAVLinkBridge", "MAVLinkBridge"),
         tests_in("OrderedCopy", "OrderedCopy", seconds_max=400),
         tests_in("Recipes/go", "Recipes", "test_go_client", 400),
