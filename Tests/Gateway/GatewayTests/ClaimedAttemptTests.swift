@@ -41,7 +41,7 @@ import Wire
         try await withRoute { _, client in
             await Self.outlastClaim(client)
             try await client.put(Key("a"), [1])
-        } _: { gateway in
+        } _: { gateway async throws in
             #expect(try await gateway.call("POST /work", headers: Self.headers).status == "204")
             #expect(try await gateway.client.get(Key("a"))?.value == [1])
             let again = try await gateway.call("POST /work", headers: Self.headers)
@@ -54,7 +54,7 @@ import Wire
             try await client.put(Self.register, StoredClaim(request: "", holder: "next", untilMs: 0, number: 1).bytes)
             await Self.outlastClaim(client)
             try await client.put(Key("a"), [1])
-        } _: { gateway in
+        } _: { gateway async throws in
             #expect(try await gateway.call("POST /work", headers: Self.headers).status == "504")
             #expect(try await gateway.client.get(Key("a")) == nil)
         }
@@ -65,7 +65,7 @@ import Wire
             guard !call.isResumed else { return }
             try await client.put(Key("a"), [1])
             throw ClientError.noQuorum("too few")
-        } _: { gateway in
+        } _: { gateway async throws in
             #expect(try await gateway.call("POST /work", headers: Self.headers).status == "504")
             #expect(try await gateway.call("POST /work", headers: Self.headers).status == "204")
         }

@@ -78,7 +78,7 @@ struct PartitionQuotaTests {
             #expect(try await team.call("DELETE /queues/a").status == "204")
             #expect(try await team.call("PUT /queues/b", Self.owning("shop.b")).status == "201")
             let lock = #"{"name":"gateway/partitions/other-team","owner":"team"}"#
-            #expect(try await team.call("POST \(LockRoutes.acquirePath)", lock).status == "403")
+            #expect(try await team.call("POST \("/lock/acquire")", lock).status == "403")
         }
     }
 }

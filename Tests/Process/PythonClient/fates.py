@@ -110,6 +110,9 @@ class Lane:
                 if self._has_fired:
                     self._gateway.kill()
                 self._plan[:] = bytes(16)
+                # Each vehicle that stayed would add a write to the next command to the fleet.
+                if case.call.is_global:
+                    self._http.delete(f"/drones/{subject.name}").raise_for_status()
 
     def _judge(self, case, subject, proxy):
         call = case.call

@@ -36,9 +36,9 @@ extension KeyStore {
     /// - Parameters:
     ///   - attemptsMax: how often others may be faster before this gives up.
     ///   - change: decides by the present value, nil for none. It may be asked several times.
-    /// - Throws: `overloaded` when others keep changing the key; `outcomeUnknown` when the answers to the write were lost. If
-    ///   another client writes the key just as an answer is lost, `change` can be applied twice or not at all. Where that matters,
-    ///   use ``StormoClient/transact(reading:attemptsMax:_:)``.
+    /// - Throws: `overloaded` when others keep changing the key; `outcomeUnknown` when the answers to the write were lost, or the key
+    ///   has changed so that it cannot tell. After a lost answer, another client's write of the very same value counts as this one.
+    ///   Where that matters, use ``StormoClient/transact(reading:attemptsMax:_:)``.
     @discardableResult
     public func update(
         _ key: Key, attemptsMax: Int = 16, _ change: (VersionedValue?) -> KeyChange
@@ -48,8 +48,8 @@ extension KeyStore {
             guard case .set(let value, let ttlMs) = change(present) else {
                 return KeyUpdate(value: present, isChanged: false)
             }
-            let answer = try await replace(
-                key, with: value, if: present.map { .version($0.version) } ?? .absent, ttlMs: ttlMs)
+            let (answer, doubt) = try await repeatUntilAnswered(
+                key, value, if: present.map { .version($0.version) } ?? .absent, ttlMs: ttlMs, attemptsMax: 8)
             if answer.applied {
                 guard let version = answer.version else {
                     return KeyUpdate(value: try await get(key, consistency: .quorum), isChanged: true)
@@ -57,6 +57,8 @@ extension KeyStore {
                 return KeyUpdate(
                     value: VersionedValue(value: value, version: version, expiryMs: answer.expiryMs), isChanged: true)
             }
+            // Only a conditional change of the version that was read leaves no room for the lost write before it.
+            if let doubt, answer.current?.base != (present?.version ?? .zero) { throw doubt }
             present = VersionedValue(answer.current)
         }
         throw .overloaded("others keep changing \(key)")
@@ -68,14 +70,23 @@ extension KeyStore {
     public func replace(
         _ key: Key, with value: [UInt8], if condition: Condition, ttlMs: UInt64? = nil, attemptsMax: Int = 8
     ) async throws(ClientError) -> WriteAnswer {
+        try await repeatUntilAnswered(key, value, if: condition, ttlMs: ttlMs, attemptsMax: attemptsMax).answer
+    }
+
+    /// `doubt` is the error of an attempt whose answer was lost.
+    private func repeatUntilAnswered(
+        _ key: Key, _ value: [UInt8], if condition: Condition, ttlMs: UInt64?, attemptsMax: Int
+    ) async throws(ClientError) -> (answer: WriteAnswer, doubt: ClientError?) {
         var attempt = 1
         var doubt: ClientError?
         while true {
             do throws(ClientError) {
                 let answer = try await compareAndSet(key, value, if: condition, ttlMs: ttlMs)
                 guard attempt > 1, !answer.applied, let current = VersionedValue(answer.current), current.value == value
-                else { return answer }
-                return WriteAnswer(applied: true, version: current.version, expiryMs: current.expiryMs, current: nil)
+                else { return (answer, doubt) }
+                return (
+                    WriteAnswer(applied: true, version: current.version, expiryMs: current.expiryMs, current: nil), nil
+                )
             } catch {
                 // The failure of a repetition says nothing about the attempt before it.
                 guard error.isOutcomeUnknown else { throw doubt ?? error }

@@ -3,28 +3,45 @@ import Wire
 extension RouterEngine {
     private static let topicChangeAttemptsMax = 3
 
-    /// Creates, alters or deletes a topic. Such a request can be repeated, but only once a lost one can no longer take effect: a node
-    /// that wakes would otherwise undo what the caller has done since.
-    func change(_ request: Message) async throws(ClientError) -> Message {
-        var doubt: ClientError?
-        var attempts = 0
-        while true {
-            let beganAt = ContinuousClock.now
-            do throws(ClientError) { return try await send(request, to: .anyNode, safety: .once) } catch {
-                attempts += 1
-                switch error {
-                case .outcomeUnknown: doubt = error
-                // The next node may not be cut off.
-                case .noQuorum: break
-                // An earlier attempt may have deleted it.
-                case .refused(.unknownTopic, _) where request.type == .deleteTopic: throw error
-                default: throw doubt ?? error
-                }
-                guard attempts < Self.topicChangeAttemptsMax else { throw doubt ?? error }
-                guard error.isOutcomeUnknown else { continue }
-                let settledAt = beganAt + .milliseconds(configuration.writeLifetimeMs)
-                guard attempts == 1, (try? await Task.sleep(until: settledAt)) != nil else { throw error }
+    /// Creates, alters or deletes a topic. A lost request is repeated once, when it can no longer take effect: a node that wakes would
+    /// otherwise undo what the caller has done since.
+    func change(topic name: String, by request: Message) async throws(ClientError) -> Message {
+        let since = clock.now()
+        let settledAt = ContinuousClock.now + .milliseconds(configuration.writeLifetimeMs)
+        do throws(ClientError) { return try await sendToNodeWithQuorum(request) } catch {
+            guard error.isOutcomeUnknown else { throw error }
+            let doubt = error
+            guard (try? await Task.sleep(until: settledAt)) != nil,
+                await mayRepeat(request, of: name, since: since)
+            else { throw doubt }
+            do throws(ClientError) { return try await sendToNodeWithQuorum(request) } catch {
+                if case .refused(.unknownTopic, _) = error, request.type == .deleteTopic { throw error }
+                throw doubt
             }
+        }
+    }
+
+    private func sendToNodeWithQuorum(_ request: Message) async throws(ClientError) -> Message {
+        for _ in 1..<Self.topicChangeAttemptsMax {
+            do throws(ClientError) { return try await send(request, to: .anyNode, safety: .once) } catch {
+                guard case .noQuorum = error else { throw error }
+            }
+        }
+        return try await send(request, to: .anyNode, safety: .once)
+    }
+
+    /// False if a repetition could undo what another client has done after the lost request.
+    private func mayRepeat(_ request: Message, of name: String, since: HybridTime) async -> Bool {
+        let read = Message.readRequest(ReadRequest(key: TopicRegister.key(name), consistency: .serial))
+        guard case .readAnswer(let answer)? = try? await send(read, to: .anyNode, safety: .repeatable) else {
+            return false
+        }
+        guard let cell = answer.cell, cell.version.time > since else { return true }
+        let found = VersionedValue(cell).flatMap { TopicRegister($0.value) }
+        switch request {
+        case .createTopic: return found != nil
+        case .alterTopic(let wanted): return found?.configuration == wanted.configuration
+        default: return found == nil
         }
     }
 }

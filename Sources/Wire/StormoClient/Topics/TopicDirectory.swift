@@ -145,7 +145,8 @@ final class TopicDirectory: Sendable {
         }
         state.withLock { $0.topics[name] = nil }
         do throws(ClientError) {
-            guard case .deleted = try await engine.change(.deleteTopic(DescribeTopics(name: name))) else {
+            guard case .deleted = try await engine.change(topic: name, by: .deleteTopic(DescribeTopics(name: name)))
+            else {
                 throw Router.unexpectedAnswer
             }
         } catch {
@@ -160,7 +161,7 @@ final class TopicDirectory: Sendable {
         let before = try? await askedNow(name)
         let request = Message.alterTopic(CreateTopic(name: name, configuration: configuration))
         let askedAt = NIODeadline.now()
-        guard case .topics(let answer) = try await engine.change(request),
+        guard case .topics(let answer) = try await engine.change(topic: name, by: request),
             let topic = answer.topics.first(where: { $0.name == name })
         else { throw Router.unexpectedAnswer }
         keep(topic, askedAt: askedAt)
@@ -210,7 +211,7 @@ final class TopicDirectory: Sendable {
     private func create(_ name: String, _ configuration: TopicConfiguration) async throws(ClientError) -> TopicInfo {
         let request = Message.createTopic(CreateTopic(name: name, configuration: configuration))
         let askedAt = NIODeadline.now()
-        guard case .topics(let answer) = try await engine.change(request),
+        guard case .topics(let answer) = try await engine.change(topic: name, by: request),
             let topic = answer.topics.first(where: { $0.name == name })
         else { throw Router.unexpectedAnswer }
         keep(topic, askedAt: askedAt)
