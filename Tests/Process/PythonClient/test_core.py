@@ -219,7 +219,7 @@ def test_a_timeout_bounds_all_requests_of_an_update_but_not_its_function():
 
     entry = Response(200, None, b'{"key":"k","value":1,"version":"v"}')
     script = Script(*[problem(503, "no_quorum", "10")] * 4, entry, REFUSED)
-    with pytest.raises(stormo.Unavailable, match="PUT"):
+    with pytest.raises(stormo.Unavailable, match="POST /txn"):
         next(script.items(_keys.update(script.session, "k", slow_change)))
     assert 125 < script.time <= 130
 

@@ -195,7 +195,7 @@ export async function increment(
 /** Lets a key expire `ttl` seconds from now, or never. The version changes. Throws NotFound if the key is gone. */
 export async function touch(this: Connected, key: string, ttl: number | null, options?: Timed): Promise<void> {
   const body = stringify({ key, ttl });
-  await writeAlone(this.session.limited(options), { method: "POST", path: "/kv/touch", safety: "keyed", body });
+  await writeAlone(this.session.limited(options), { method: "POST", path: "/kv/touch", safety: "keyed", body, isRenewal: true });
 }
 
 /** Deletes the keys under a non-empty prefix, not atomically. Returns their number, without those of a lost response. */

@@ -65,6 +65,8 @@ export interface Request extends Keyed, Abortable {
   streams?: boolean;
   /** The codes of a 503 for which the caller has another way. The request ends at once unless its outcome is in doubt. */
   givesUpOn?: string[];
+  /** Whether it keeps something from expiring, and so must not wait for a connection behind other calls. */
+  isRenewal?: boolean;
 }
 
 export interface Reply {
@@ -278,7 +280,7 @@ export class Session {
       return { method, target: retryId ? `${request.path}?retry=${retryId}` : targetOf(request), headers, body, streams };
     };
     let outgoing = outgoingOf(request);
-    const hasPriority = streams || wait > 0 || request.safety === "repeatable";
+    const hasPriority = streams || wait > 0 || request.safety === "repeatable" || request.isRenewal === true;
     const key = retryId ?? keyed?.["Idempotency-Key"];
     deadline ??= now() + wait + (request.timeout ?? this.timeLeft(now()));
     let attempts: Attempts | undefined;

@@ -69,7 +69,7 @@ export async function writeAlone(session: Session, request: Request & { body: st
   const writeId = request.idempotencyKey === undefined && session.sendsOnce && session.writeIds.make(began);
   if (!writeId) return await sendAlone(session, request);
   const deadline = began + session.timeLeft(began);
-  const outcome = await attempt(session, session.gateways[0], request.path, request.body, writeId, deadline, false);
+  const outcome = await attempt(session, session.gateways[0], request.path, request.body, writeId, deadline, !!request.isRenewal);
   return outcome instanceof Unsettled ? (await session.send(request, outcome, deadline)).document : outcome;
 }
 

@@ -34,8 +34,8 @@ class Unavailable(StormoError):
 class OutcomeUnknown(StormoError):
     """A write may or may not have taken effect.
 
-    Repeating the same call with `idempotency_key` within 24 hours cannot apply it twice. The key is None for requests
-    that are harmless to repeat, for one entry of a batch, and after `idempotency_key=False`.
+    If the call takes an `idempotency_key`, repeating it with this one within 24 hours cannot apply it twice. The key is None
+    for requests that are harmless to repeat, for one entry of a batch, and after `idempotency_key=False`.
     """
 
     idempotency_key: str | None = None

@@ -194,7 +194,7 @@ def update(
 
     `change` gets `default` if the key does not exist. It runs again whenever another client wrote first, so it must
     have no side effects. Raises Conflict if that goes on for most of the timeout. As with `put`, the key expires only
-    if `ttl` is given.
+    if `ttl` is given. Stored bytes that are valid JSON reach `change` decoded; for binary values use `transact_with`.
     """
     session = session.limited(session.timeout if timeout is None else timeout)
     deadline = session.runtime.now() + session.timeout * CONFLICTS_SHARE
@@ -246,7 +246,7 @@ def increment(
 def touch(session: Session, key: str, ttl: float | None, *, timeout: float | None = None) -> Plan[None]:
     """Lets a key expire `ttl` seconds from now, or never. The version changes. Raises NotFound if the key is gone."""
     session = session.limited(timeout)
-    yield from _sharing.write_alone(session, "/kv/touch", encode({"key": key, "ttl": ttl}), None)
+    yield from _sharing.write_alone(session, "/kv/touch", encode({"key": key, "ttl": ttl}), None, is_renewal=True)
 
 
 def delete_prefix(session: Session, prefix: str, *, timeout: float | None = None) -> Plan[int]:

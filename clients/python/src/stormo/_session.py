@@ -77,6 +77,8 @@ class Request:
     may_be_null: bool = False
     # The codes of a 503 for which the caller has another way. The request ends at once unless its outcome is in doubt.
     gives_up_on: tuple[str, ...] = ()
+    # Whether it keeps something from expiring, and so must not wait for a connection behind other calls.
+    is_renewal: bool = False
 
 
 @dataclass(slots=True)
@@ -226,7 +228,7 @@ class Session:
         key = retry_id or headers.get("Idempotency-Key")
         body = encode(request.body) if isinstance(request.body, dict) else request.body
         target = f"{request.path}?retry={retry_id}" if retry_id else _target(request)
-        has_priority = request.streams or request.wait > 0 or request.safety is Safety.REPEATABLE
+        has_priority = request.streams or request.wait > 0 or request.safety is Safety.REPEATABLE or request.is_renewal
 
         now = self.runtime.now
         timeout = self.timeout if request.timeout is None else request.timeout

@@ -87,13 +87,13 @@ def append_record(
     return _perform(session, route, traced, key, alone) if given is None or given is False else _send_alone(session, alone())
 
 
-def write_alone(session: Session, path: str, body: bytes, given: IdempotencyKey) -> Plan[Document]:
+def write_alone(session: Session, path: str, body: bytes, given: IdempotencyKey, is_renewal: bool = False) -> Plan[Document]:
     """Posts a call that can have a write id, but shares its request with no other."""
-    request, now = Request("POST", path, Safety.KEYED, body, idempotency_key=given), session.runtime.now()
+    request, now = Request("POST", path, Safety.KEYED, body, idempotency_key=given, is_renewal=is_renewal), session.runtime.now()
     if given is not None or not (write_id := session.write_ids.make(now)):
         return (yield from _send_alone(session, request))
     deadline = now + session.time_left(now)
-    outcome = yield from _attempt(session, session.preferred, path, body, write_id, deadline, has_priority=False)
+    outcome = yield from _attempt(session, session.preferred, path, body, write_id, deadline, has_priority=is_renewal)
     return (yield from session.send(request, outcome, deadline)).document if isinstance(outcome, Unsettled) else outcome
 
 
