@@ -39,7 +39,7 @@ import os, sys, time
 sys.path.insert(0, {source!r})
 import stormo
 with stormo.Client({url!r}) as client:
-    client.create_topic("python", partitions=1)
+    client.create_queue("python", "python", owns_topic=True)
     client.put("python", 0)
     count, end, start = 0, time.monotonic() + {seconds}, time.process_time()
     while time.monotonic() < end:
