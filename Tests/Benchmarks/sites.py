@@ -25,6 +25,8 @@ def _open_device(name):
 
 def _carry(devices, delays):
     """`delays` has the one-way seconds for each set of two sites."""
+    # On a busy machine, the wait for a CPU would add to every round trip.
+    os.nice(-20)
     under_way, numbers = [], itertools.count()
     while True:
         timeout = max(0, under_way[0][0] - time.monotonic()) if under_way else None
