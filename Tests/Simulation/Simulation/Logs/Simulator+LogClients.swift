@@ -8,8 +8,10 @@ extension Simulator {
         guard let plan = scenario.logs else { return true }
         for (index, topic) in plan.topics.enumerated() {
             let client = LogClients.numbers.lowerBound + index
+            // The node refuses a request that is old by its clock, which may be ahead.
             cluster.request(
-                client, to: 0, .createTopic(CreateTopic(name: topic.name, configuration: topic.configuration)))
+                client, to: 0, .createTopic(CreateTopic(name: topic.name, configuration: topic.configuration)),
+                stampMs: max(cluster.wallMs - 200, cluster.wallMs(of: 0) - 1))
             guard cluster.run(forMs: 5_000, until: { cluster.answer(of: client) != nil }),
                 case .topics(let topics)? = cluster.answer(of: client), let made = topics.topics.first
             else {
