@@ -67,7 +67,9 @@ extension Simulator {
                 return fail(
                     "full disks", "\(what) \(isAccepted ? "has freed nothing" : "is refused") after \(patienceMs) ms")
             }
-            if !isAccepted, let answer = ask(0, order), answer.type != .error { isAccepted = true }
+            if !isAccepted, let answer = ask(0, order, stampMs: orderStampMs), answer.type != .error {
+                isAccepted = true
+            }
             cluster.run(forMs: 50)
         }
     }

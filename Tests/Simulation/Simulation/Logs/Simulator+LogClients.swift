@@ -3,15 +3,17 @@ import Wire
 
 /// Clients publish to topics and read them, as the client library does.
 extension Simulator {
+    /// The stamp for a change of a topic at the first node, which refuses one that is old by its own clock.
+    var orderStampMs: UInt64 { max(cluster.wallMs - 200, cluster.wallMs(of: 0) - 1) }
+
     /// Makes the topics, with all well; says whether they are there.
     func createTopics() -> Bool {
         guard let plan = scenario.logs else { return true }
         for (index, topic) in plan.topics.enumerated() {
             let client = LogClients.numbers.lowerBound + index
-            // The node refuses a request that is old by its clock, which may be ahead.
             cluster.request(
                 client, to: 0, .createTopic(CreateTopic(name: topic.name, configuration: topic.configuration)),
-                stampMs: max(cluster.wallMs - 200, cluster.wallMs(of: 0) - 1))
+                stampMs: orderStampMs)
             guard cluster.run(forMs: 5_000, until: { cluster.answer(of: client) != nil }),
                 case .topics(let topics)? = cluster.answer(of: client), let made = topics.topics.first
             else {
