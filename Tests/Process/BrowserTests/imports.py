@@ -167,6 +167,10 @@ def check_page(width, floor):
             browser.screenshot(f"{directory}/{width} {label}.png", whole_page=True)
         browser.evaluate(f"{button}.click()")
 
+    def expect_listed(name):
+        """The name also stands twice on a panel that is still importing, so the result is waited for too."""
+        expect(f"the panel after importing {name}", lambda: (f"from {name}" in text() and text().count(name) == 2) or text(), True)
+
     def drop(name, content):
         browser.evaluate(f"""(() => {{
             const dataTransfer = new DataTransfer();
@@ -184,12 +188,12 @@ def check_page(width, floor):
         press("November")
         press("Import")
         expect("the days of a dropped file", lambda: days(floor), [46, None])
-        expect("whether its name is listed as text", lambda: text().count("<b>november.csv"), 2)
+        expect_listed("<b>november.csv")
         press("Replace")
         drop("corrected.csv", table(kw=3))
         press("Replace <b>november.csv")
         expect("the days of the correction", lambda: days(floor), [72, 72])
-        expect("whether the correction is listed", lambda: text().count("corrected.csv"), 2)
+        expect_listed("corrected.csv")
         press("Undo")
         expect("the imports after an undo", lambda: imports(floor), [])
         check("the page's faults", [message for message in browser.messages if is_fault(message)], [])

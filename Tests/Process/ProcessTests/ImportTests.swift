@@ -18,7 +18,9 @@ extension ProcessTests {
                 try await HTTPCaller(port: port).call("GET", "/ready").status == 200
             }
             let arguments = [Self.script, "http://127.0.0.1:\(port)", StormoProcess.binary, data]
-            try await runCommand(["/usr/bin/python3"] + arguments, in: directory, within: 150)
+            do { try await runCommand(["/usr/bin/python3"] + arguments, in: directory, within: 150) } catch {
+                Issue.record("\(error)\n\(up.logTail())")
+            }
             up.signal(SIGINT)
             #expect(try await up.waitForExit() == .code(0), "\(up.logTail())")
         }
