@@ -81,8 +81,7 @@ import Wire
         let zones = ["a", "b", "c"]
         let (after, _) = settled(partitions(12, on: [1, 4, 2]), over: places([1, 2, 3, 4, 5, 6], zones: zones))
         func zone(_ node: NodeID) -> String { zones[Int(node.rawValue - 1) % 3] }
-        // Copies that stand in one zone already may stay there; what moves does not make it worse.
-        for partition in after { #expect(Set(partition.replicas.map(zone)).count >= 2) }
+        for partition in after { #expect(Set(partition.replicas.map(zone)) == Set(zones)) }
         let (fresh, _) = settled(partitions(12, on: []), over: places([1, 2, 3, 4, 5, 6], zones: zones))
         for partition in fresh { #expect(Set(partition.replicas.map(zone)) == Set(zones)) }
     }

@@ -34,18 +34,18 @@ package struct PartitionPlacement {
         }
     }
 
-    private let places: [Place]
-    private let hosts: [NodeID: NodeID]
+    private let nodes: [NodeID]
+    /// By the index of a node: that of the first node of its host, and of its zone.
+    private let hosts: [Int]
+    private let zones: [Int]
     private let hostCount: Int
-    private var load: [NodeID: Int] = [:]
-    private var leaderships: [NodeID: Int] = [:]
-    private var plan: [[NodeID]] = []
 
     private init(_ places: [Place]) {
-        self.places = places.sorted { $0.node < $1.node }
-        hosts = Dictionary(places.map { ($0.node, $0.host) }) { first, _ in first }
-        hostCount = Set(places.map(\.host)).count
-        for place in places { (load[place.node], leaderships[place.node]) = (0, 0) }
+        let places = places.sorted { $0.node < $1.node }
+        nodes = places.map(\.node)
+        hosts = places.map { place in places.firstIndex { $0.host == place.host } ?? 0 }
+        zones = places.map { place in places.firstIndex { $0.zone == place.zone } ?? 0 }
+        hostCount = Set(hosts).count
     }
 
     /// Returns the places of a layout's members. Where keys have to share hosts, partitions do too, and keep all their replicas.
@@ -68,10 +68,10 @@ package struct PartitionPlacement {
         }.sorted { ($0.round, $0.zone) < ($1.round, $1.zone) }.map(\.place)
         let start = Int(turn % UInt64(order.count))
         var chosen: [Place] = []
-        for needsNewZone in [true, false] {
+        for crowd in 0..<max(factor, 0) {
             for place in order[start...] + order[..<start] where chosen.count < factor {
-                let isTaken = chosen.contains { $0.host == place.host || needsNewZone && $0.zone == place.zone }
-                if !isTaken { chosen.append(place) }
+                let isTaken = chosen.contains { $0.host == place.host }
+                if !isTaken, chosen.count(where: { $0.zone == place.zone }) <= crowd { chosen.append(place) }
             }
         }
         return chosen.map(\.node)
@@ -83,100 +83,72 @@ package struct PartitionPlacement {
         of partitions: [Present], over places: [Place], movesMax: Int
     ) -> [(id: PartitionID, replicas: [NodeID])] {
         guard !places.isEmpty else { return [] }
-        var placement = PartitionPlacement(places)
-        for partition in partitions { placement.keep(partition) }
-        for (index, partition) in partitions.enumerated() { placement.complete(index, partition) }
-        placement.levelReplicas()
-        placement.balanceLeaderships()
-        var changes: [(id: PartitionID, replicas: [NodeID])] = []
-        for (partition, replicas) in zip(partitions, placement.plan) where replicas != partition.replicas {
-            guard changes.count < movesMax else { break }
-            changes.append((partition.id, replicas))
-        }
-        return changes
+        let placement = PartitionPlacement(places)
+        let changes = zip(partitions, placement.plan(partitions)).lazy.filter { $1 != $0.replicas }
+        return changes.prefix(movesMax).map { (id: $0.id, replicas: $1) }
     }
 
-    /// What can stay.
-    private mutating func keep(_ partition: Present) {
-        let wanted = min(max(1, partition.factor), hostCount)
-        var kept: [NodeID] = []
-        for node in partition.replicas where kept.count < wanted {
-            if let host = hosts[node], !kept.contains(where: { hosts[$0] == host }) { kept.append(node) }
+    private func plan(_ partitions: [Present]) -> [[NodeID]] {
+        let topics = partitions.map(\.id.topic)
+        var replicas = PartitionShares(holders: partitions.map(keep), topics: topics, nodeCount: nodes.count)
+        for (index, partition) in partitions.enumerated() { complete(index, to: count(for: partition), &replicas) }
+        replicas.level { _, holders, from, to in
+            isFree(to, in: holders, replacing: from)
+                && (zones[from] == zones[to] || crowd(at: to, holders) < crowd(at: from, holders))
         }
-        for node in kept { load[node, default: 0] += 1 }
-        plan.append(kept)
-    }
-
-    /// Fills up what is missing, with those that have least.
-    private mutating func complete(_ index: Int, _ partition: Present) {
-        let wanted = min(max(1, partition.factor), hostCount)
-        while plan[index].count < wanted {
-            guard let best = candidates(for: index).min(by: { cost($0, index) < cost($1, index) }) else { return }
-            plan[index].append(best.node)
-            load[best.node, default: 0] += 1
+        let holders = replicas.holders
+        var leaders = PartitionShares(holders: holders.map { [$0[0]] }, topics: topics, nodeCount: nodes.count)
+        leaders.level { partition, _, _, to in holders[partition].contains(to) }
+        return zip(holders, leaders.holders).map { holders, leader in
+            var order = holders
+            order.swapAt(0, order.firstIndex(of: leader[0]) ?? 0)
+            return order.map { nodes[$0] }
         }
     }
 
-    /// The nodes that may get a replica of a partition: in addition, or instead of `leaving`.
-    private func candidates(for index: Int, replacing leaving: NodeID? = nil) -> [Place] {
-        let taken = plan[index].filter { $0 != leaving }.compactMap { hosts[$0] }
-        return places.filter { $0.node != leaving && !taken.contains($0.host) }
+    private func count(for partition: Present) -> Int { min(max(1, partition.factor), hostCount) }
+
+    /// What can stay. A surplus leaves the most crowded zones.
+    private func keep(_ partition: Present) -> [Int] {
+        var kept: [Int] = []
+        for id in partition.replicas {
+            if let node = nodes.firstIndex(of: id), isFree(node, in: kept) { kept.append(node) }
+        }
+        while kept.count > count(for: partition),
+            let place = kept.indices.max(by: { (crowd(at: kept[$0], kept), $0) < (crowd(at: kept[$1], kept), $1) })
+        {
+            kept.remove(at: place)
+        }
+        return kept
     }
 
-    /// A place in a zone that has a replica already comes after all others; then the one with fewest replicas.
-    private func cost(_ place: Place, _ index: Int) -> (Int, Int, UInt64) {
-        let crowd = plan[index].count { node in !place.zone.isEmpty && zone(of: node) == place.zone }
-        return (crowd, load[place.node] ?? 0, place.node.rawValue)
-    }
-
-    private func zone(of node: NodeID) -> String { places.first { $0.node == node }?.zone ?? "" }
-
-    /// Moves replicas from those that have most to those that have least, until they differ by no more than one.
-    private mutating func levelReplicas() {
-        for index in plan.indices {
-            let busiestFirst = plan[index].sorted { (load[$0] ?? 0, $0) > (load[$1] ?? 0, $1) }
-            // Where hosts have several nodes, the busiest replica may have nowhere to go while another one has.
-            for node in busiestFirst.prefix(hostCount < places.count ? busiestFirst.count : 1) {
-                if move(node, of: index) { break }
+    /// Fills up what is missing, and then moves replicas from crowded zones to emptier ones.
+    private func complete(_ index: Int, to count: Int, _ shares: inout PartitionShares) {
+        while true {
+            let holders = shares.holders[index]
+            func cost(_ node: Int) -> (crowd: Int, Int, Int, Int) {
+                let load = shares.load(of: node, beside: index)
+                return (crowd(at: node, holders), load.ofTopic, load.total, node)
+            }
+            let worst = holders.max { cost($0) < cost($1) }
+            if holders.count == count, worst.map({ cost($0).crowd }) == 1 || zones.allSatisfy({ $0 == 0 }) { return }
+            guard let best = nodes.indices.filter({ isFree($0, in: holders) }).min(by: { cost($0) < cost($1) })
+            else { return }
+            if holders.count < count {
+                shares.add(best, to: index)
+            } else if let worst, cost(best).crowd + 1 < cost(worst).crowd {
+                shares.replace(worst, by: best, in: index)
+            } else {
+                return
             }
         }
     }
 
-    /// Moves a replica to the node with fewest replicas; returns false if no such move would even them out.
-    private mutating func move(_ node: NodeID, of index: Int) -> Bool {
-        guard let place = plan[index].firstIndex(of: node) else { return false }
-        let others = candidates(for: index, replacing: node).filter { candidate in
-            (load[candidate.node] ?? 0) + 1 < (load[node] ?? 0) && keepsZones(index, place, candidate)
-        }
-        guard let least = others.min(by: { (load[$0.node] ?? 0, $0.node) < (load[$1.node] ?? 0, $1.node) }) else {
-            return false
-        }
-        plan[index][place] = least.node
-        load[node, default: 0] -= 1
-        load[least.node, default: 0] += 1
-        return true
+    /// Whether a node's host has no replica, apart from the one that would leave.
+    private func isFree(_ node: Int, in holders: [Int], replacing leaving: Int? = nil) -> Bool {
+        node != leaving && !holders.contains { $0 != leaving && hosts[$0] == hosts[node] }
     }
 
-    /// Whether as many zones have a replica when the one at `place` goes to `candidate`.
-    private func keepsZones(_ index: Int, _ place: Int, _ candidate: Place) -> Bool {
-        let before = Set(plan[index].map { zone(of: $0) })
-        var moved = plan[index]
-        moved[place] = candidate.node
-        return Set(moved.map { zone(of: $0) }).count >= before.count
-    }
-
-    /// Lets those with most leaderships give some to those with fewest among the partition's own replicas.
-    private mutating func balanceLeaderships() {
-        for replicas in plan { if let first = replicas.first { leaderships[first, default: 0] += 1 } }
-        for index in plan.indices {
-            guard let first = plan[index].first,
-                let fewest = plan[index].min(by: { (leaderships[$0] ?? 0, $0) < (leaderships[$1] ?? 0, $1) }),
-                (leaderships[fewest] ?? 0) + 1 < (leaderships[first] ?? 0),
-                let place = plan[index].firstIndex(of: fewest)
-            else { continue }
-            plan[index].swapAt(0, place)
-            leaderships[first, default: 0] -= 1
-            leaderships[fewest, default: 0] += 1
-        }
-    }
+    /// The replicas in a node's zone.
+    private func crowd(at node: Int, _ holders: [Int]) -> Int { holders.count { zones[$0] == zones[node] } }
 }
