@@ -36,8 +36,9 @@ export class Unsettled {
 export class Attempts {
   /** Names the request in errors. */
   readonly what: string;
+  /** The idempotency key or write id of the next attempt. */
+  key?: string;
   readonly #request: Request;
-  readonly #key?: string;
   readonly #deadline: number;
   /** When each gateway may be asked again, in the order in which they are tried. */
   readonly #readyAt: Map<Gateway, number>;
@@ -54,7 +55,7 @@ export class Attempts {
     this.#readyAt = new Map(gateways.map((gateway) => [gateway, -Infinity]));
     this.what = `${request.method} ${request.path}`;
     this.#request = request;
-    this.#key = key;
+    this.key = key;
     this.#deadline = deadline;
   }
 
@@ -113,7 +114,7 @@ export class Attempts {
   afterInterruption(cause: unknown): unknown {
     if (!(cause instanceof ClientClosed && this.isUnknown)) return cause;
     const error = new ClosedInDoubt(`${this.what} may or may not have taken effect (${cause.message})`, this.#problem);
-    error.idempotencyKey = this.#key;
+    error.idempotencyKey = this.key;
     return error;
   }
 
@@ -126,6 +127,11 @@ export class Attempts {
     return this.#mayHaveApplied && this.#request.safety !== "read";
   }
 
+  /** Whether no attempt has acted, and the replicas that are down may be those of the idempotency key. */
+  get needsFreshKey(): boolean {
+    return !this.#mayHaveApplied && this.#problem.code === "no_quorum";
+  }
+
   #failure(): StormoError {
     const reasons = [...this.#reasons].map(([{ url }, reason]) => `${url}: ${reason}`).join("; ") ||
       (this.#problem.detail ?? "no response");
@@ -133,7 +139,7 @@ export class Attempts {
       ? new OutcomeUnknown(`${this.what} may or may not have taken effect (${reasons})`, this.#problem)
       : new Unavailable(`${this.what} failed (${reasons})`, this.#problem);
     error.retryAfter = this.#retryAfter;
-    if (error instanceof OutcomeUnknown) error.idempotencyKey = this.#key;
+    if (error instanceof OutcomeUnknown) error.idempotencyKey = this.key;
     return error;
   }
 }

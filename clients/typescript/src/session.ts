@@ -94,6 +94,10 @@ function baseUrl(address: string): string {
   return new URL(address).href.replace(/\/+$/, "");
 }
 
+function generateKey(): string {
+  return crypto.getRandomValues(new Uint32Array(4)).join("-");
+}
+
 /** Any Idempotency-Scope tells a balancer not to repeat the request, which would hide a lost attempt from the client. */
 function idempotencyHeaders({ safety, idempotencyKey: key }: Request): HeaderValues | undefined {
   if (safety === "read") return undefined;
@@ -103,7 +107,7 @@ function idempotencyHeaders({ safety, idempotencyKey: key }: Request): HeaderVal
     throw new TypeError(`idempotencyKey must be a string, false for no key, or undefined for a generated one; found ${key}`);
   }
   // A generated key is never used after a response, so the gateway may store that response later, and stores refusals too.
-  return { "Idempotency-Key": crypto.getRandomValues(new Uint32Array(4)).join("-"), "Idempotency-Scope": "retries" };
+  return { "Idempotency-Key": generateKey(), "Idempotency-Scope": "retries" };
 }
 
 function targetOf({ path, query }: Request): string {
@@ -293,6 +297,10 @@ export class Session {
       const gateway = attempts ? await this.#awaitTurn(attempts, signal) : this.#shared.gateways[0];
       if (attempts?.isUnknown && headers["Idempotency-Scope"] === "retries") {
         headers = { ...headers, "Idempotency-Scope": "retried" };
+        outgoing = { ...outgoing, headers };
+      } else if (attempts?.needsFreshKey && headers["Idempotency-Scope"] === "retries") {
+        attempts.key = generateKey();
+        headers = { ...headers, "Idempotency-Key": attempts.key };
         outgoing = { ...outgoing, headers };
       }
       // The body of a keyed request must not change, so only a read's wait can shrink to what is left of it.

@@ -247,6 +247,9 @@ class Session:
                     index = yield from self._await_turn(attempts)
                     if attempts.is_unknown and headers.get("Idempotency-Scope") == "retries":
                         headers = {**headers, "Idempotency-Scope": "retried"}
+                    elif attempts.needs_fresh_key and headers.get("Idempotency-Scope") == "retries":
+                        headers = headers | _idempotency_headers(None)
+                        attempts.key = headers["Idempotency-Key"]
                     # The body of a keyed request must not change, so only a read's wait can shrink to what is left of it.
                     if wait and request.safety is Safety.READ:
                         wait = max(0, deadline - timeout - now())
@@ -378,7 +381,7 @@ class Attempts:
         self.what = f"{request.method} {request.path}"
         self._gateways = gateways
         self._request = request
-        self._key = key
+        self.key = key
         # When each gateway may be asked again, in the order in which they are tried.
         self._ready_at = {(first + step) % len(gateways): float("-inf") for step in range(len(gateways))}
         self._reasons: dict[int, str] = {}
@@ -460,12 +463,17 @@ class Attempts:
     def is_unknown(self) -> bool:
         return self._may_have_applied and self._request.safety is not Safety.READ
 
+    @property
+    def needs_fresh_key(self) -> bool:
+        """Whether no attempt has acted, and the replicas that are down may be those of the idempotency key."""
+        return not self._may_have_applied and self._problem.get("code") == "no_quorum"
+
     def after_closing(self, closed: ClientClosed) -> ClientClosed:
         """Closing the client does not settle a write that was sent."""
         if not self.is_unknown:
             return closed
         error = ClosedInDoubt(f"{self.what} may or may not have taken effect ({closed})", self._problem)
-        error.idempotency_key = self._key
+        error.idempotency_key = self.key
         return error
 
     def _failure(self) -> StormoError:
@@ -474,7 +482,7 @@ class Attempts:
         error: StormoError = Unavailable(f"{self.what} failed ({reasons})", self._problem)
         if self.is_unknown:
             error = OutcomeUnknown(f"{self.what} may or may not have taken effect ({reasons})", self._problem)
-            error.idempotency_key = self._key
+            error.idempotency_key = self.key
         error.retry_after = self._retry_after
         return error
 
