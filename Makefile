@@ -317,6 +317,7 @@ sim: stormo-sim-with-mutants
 	$(SIMULATOR) run --queues --seeds $(SEEDS) $(ARGS)
 	$(SIMULATOR) run --recoveries --seeds $(SEEDS) $(ARGS)
 	$(SIMULATOR) run --shapes --seeds $(SEEDS) $(ARGS)
+	$(SIMULATOR) run --outages --seeds $(SEEDS) $(ARGS)
 	$(SIMULATOR) run --drills --seeds $(SEEDS) $(ARGS)
 
 sim-mutants: stormo-sim-with-mutants

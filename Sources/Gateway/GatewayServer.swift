@@ -12,6 +12,7 @@ import WireTransport
 package struct GatewayServer: Service {
     private let services: GatewayServices
     private let pipeline: CurrentPipeline
+    private let copiedKeys: [CopiedKey]
     private let onListening: @Sendable (_ port: Int) -> Void
     private let onWaiting: @Sendable () -> Void
 
@@ -31,9 +32,11 @@ package struct GatewayServer: Service {
         monotonicMs: @escaping @Sendable () -> Int64 = { Int64(SystemClock.monotonicMs) }
     ) throws(GatewayError) {
         try context.configuration.validate()
-        let client = context.client
+        let (client, storedAccounts) = (context.client, CopiedKey(Accounts.key))
+        copiedKeys = [storedAccounts] + SigningKey.keys.map(CopiedKey.init)
         services = GatewayServices(
-            context, extensions: extensions, accounts: accounts ?? { try await Accounts.load(from: client) },
+            context, extensions: extensions,
+            accounts: accounts ?? { try Accounts(stored: await storedAccounts.value(in: client)) },
             monotonicMs: monotonicMs)
         pipeline = CurrentPipeline(services)
         self.onListening = onListening
@@ -82,7 +85,10 @@ package struct GatewayServer: Service {
                 if let audit = services.audit { tasks.addTask { await audit.run() } }
                 for work in services.extensions.flatMap(\.background) { tasks.addTask { await work() } }
                 if configuration.servesSQS { tasks.addTask { await services.sqsMoves.run() } }
-                tasks.addTask { await prepareTokens() }
+                tasks.addTask {
+                    await prepareTokens()
+                    await keepCopiesCurrent()
+                }
                 tasks.addTask { await services.accounts.storeUses(in: services.client) }
                 tasks.addTask {
                     _ = try? await answer(.debug, "write ids are not offered yet") {
@@ -132,6 +138,13 @@ package struct GatewayServer: Service {
     /// it.
     private func prepareTokens() async {
         _ = try? await answer(.debug, "the signing key is not there yet") { try await services.tokens.prepare() }
+    }
+
+    /// Follows changes of the ring, and changes of the keys by programs that keep no copies.
+    private func keepCopiesCurrent() async {
+        repeat {
+            for key in copiedKeys { try? await key.updateCopies(in: services.client) }
+        } while (try? await Task.sleep(for: .seconds(5))) != nil
     }
 
     /// Asks the cluster until it answers; nil when the gateway is to end before. Logs once that it waits.

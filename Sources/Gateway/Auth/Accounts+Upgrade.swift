@@ -42,7 +42,13 @@ extension Accounts {
                 accounts = changed
                 return value
             }
-            if let value { return value }
+            if let value {
+                do throws(ClientError) { try await CopiedKey(key).updateCopies(in: client) } catch {
+                    throw ClientError.outcomeUnknown(
+                        "the change is stored, but a gateway that starts during an outage may miss it: \(error)")
+                }
+                return value
+            }
             for format in wanted.sorted(by: { $0.name < $1.name }) { try await client.require(format) }
             permitted.formUnion(wanted)
         }

@@ -422,9 +422,13 @@ extension Accounts {
 
     /// What the cluster has now.
     package static func load(from keys: some KeyStore) async throws -> Accounts {
-        guard let stored = try await keys.get(key, consistency: .quorum) else { return Accounts() }
-        guard let accounts = Accounts(stored.value) else { throw AccountError.unreadable }
-        return accounts
+        try Accounts(stored: await keys.get(key, consistency: .quorum)?.value)
+    }
+
+    /// Decodes the value of ``key``, which is nil in a cluster without accounts.
+    init(stored bytes: [UInt8]?) throws(AccountError) {
+        guard let accounts = bytes.map({ Accounts($0) }) ?? Accounts() else { throw .unreadable }
+        self = accounts
     }
 
     /// Changes what the cluster has, also when others do so at the same time. Throws ``AccountError`` and `ClientError`.

@@ -20,6 +20,9 @@ struct SigningKey: Sendable {
         Self.derive("fingerprint", stored, secret) == firstSecret ? stored : Self.derive("sessions", stored, secret)
     }
 
+    /// The keys that gateways keep copies of.
+    static let keys = [key, firstSecretKey]
+
     /// Reads both parts, and makes those that are missing. Every gateway gets the same.
     static func load(from client: StormoClient, secret: [UInt8]) async throws(ClientError) -> SigningKey {
         let stored = try await value(of: key, or: (0..<bytes).map { _ in .random(in: .min ... .max) }, in: client)
@@ -40,6 +43,7 @@ struct SigningKey: Sendable {
     private static func value(
         of key: Key, or first: [UInt8], in client: StormoClient
     ) async throws(ClientError) -> [UInt8] {
+        if let stored = try await CopiedKey(key).value(in: client) { return stored }
         let update = try await client.update(key) { $0 == nil ? .set(first) : .keep }
         guard let stored = update.value else { throw .overloaded("others keep deleting the key that signs tokens") }
         return stored.value

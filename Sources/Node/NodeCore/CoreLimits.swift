@@ -48,6 +48,14 @@ package struct CoreLimits: Sendable {
     /// A primary that the membership has not met for this time since this node's start, in milliseconds, is taken for
     /// dead: long enough for all nodes of a cluster that starts to find each other.
     package var unseenMemberMs: UInt64 = 10_000
+    /// A living node that has had no connection for this time, in milliseconds, counts as cut off from this one.
+    package var cutLinkMs: UInt64 = 500
+    /// How many other nodes are asked for their clocks at a time, unless the clocks disagree.
+    package var clockPollsMax = 4
+    /// How often a busy node sends its progress mark to all peers, in milliseconds. The marks in between go to two of them.
+    package var markBroadcastMs: UInt64 = 1_000
+    /// How long a node without writes of its own leaves the marks of its peers unsaved, in milliseconds.
+    package var idleMarksMs: UInt64 = 10_000
     /// How often a busy node makes a progress mark, in milliseconds. A node that has gone quiet saves its own mark, and
     /// those of its peers, within twice this time.
     package var markIntervalMs: UInt64 = 50

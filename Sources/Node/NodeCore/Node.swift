@@ -75,6 +75,7 @@ package struct Node {
         case .answers(let node, let frames): receive(answers: frames, from: node)
         case .peerUp(let node):
             context.peers.connect(node)
+            timers.revisitPassedLanes(context)
             rollback.requestMarks(of: node, &context)
             partitions.peerCameUp(node, &context)
         case .peerFeatures(let node, let features):
@@ -106,6 +107,7 @@ package struct Node {
             }
         case .leaving:
             partitions.beginLeaving()
+            rollback.save(&context)
             context.promises.close(in: context.store)
         case .recordAges(let ages): context.recordAges = ages
         case .tick: tick()
@@ -134,7 +136,7 @@ package struct Node {
                 context.ring != nil && context.ring?.next == nil && coordinator.operations.count == 0
                 && context.time.standing.isKnown && disk.isIdle && replica.isIdle && repair.isIdle
                 && rollback.isIdle(context) && context.space.isIdle && !topics.hasWaitingMoves
-                && !scrubber.isRunning && transactions.isIdle && !pins.isPausing
+                && !scrubber.isRunning && transactions.isIdle && context.links.isIdle && !pins.isPausing
             let dueMs = min(context.nowMs + context.limits.idleTickMs, partitions.nextTickMs, watches.nextTickMs)
             nextTickMs = isIdle ? min(dueMs, timers.nextTickMs) : 0
         // Idle nodes greet each other.
@@ -152,6 +154,7 @@ package struct Node {
             if context.time.standing == .unavailable { rollback.tick(&context) }
             return rings.tickBootstrap(&context)
         }
+        if context.tickLinks() { partitions.wake(.all) }
         context.tickSpace()
         context.signals.tick(nowMs: context.nowMs)
         if cachePeriod.hasEnded(context) { dropUnusedCacheEntries() }
@@ -436,6 +439,7 @@ package struct Node {
         case .signalRequest(let ask): context.signals.wait(ask, for: channel, request, nowMs: context.nowMs)
         case .describeTopics(let order): topics.describeTopics(order.name, for: channel, request, &context)
         case .extentsRequest(let ask): context.reply(channel, request, .extents(partitions.extents(of: ask.partitions)))
+        case .topicCopiesRequest(let ask): context.listTopicCopies(ask, header, from: peer, on: channel)
         case .electPrimary(let order): topics.electPrimary(order, for: channel, request, &context)
         case .produce(let produce): partitions.produce(produce, for: channel, request, &context)
         case .fetch(let fetch): partitions.fetch(fetch, for: channel, request, &context)
@@ -465,6 +469,8 @@ package struct Node {
         case .diskProbed(let answer): disk.receive(answer, from: node, nowMs: context.nowMs)
         case .diskReport(let report): diskComparison.record(report, of: node, context)
         case .spaceReport(let report): context.space.record(report, of: node, nowMs: context.nowMs)
+        case .linkReport(let report):
+            if context.links.record(report.unreached, of: node, nowMs: context.nowMs) { partitions.wake(.all) }
         case .logQuery(let query): partitions.receive(query, from: node, &context)
         case .logState(let state): partitions.receive(state, from: node, &context)
         case .batchQuery(let query): partitions.receive(query, from: node, &context)

@@ -31,6 +31,7 @@ struct NodeContext {
     /// Whether another ring has come in force that the parts have not heard of yet.
     private var isRingNew = false
     var peers: Peers
+    var links = CutLinks()
     var space = ClusterSpace()
     var signals = SignalBoard()
     /// Keeps ballots from being used twice.

@@ -31,6 +31,9 @@ struct Peers {
     /// The nodes whose disks are many times slower than the others (`DiskComparison`); this node may be among them.
     private(set) var trailing: [NodeID] = []
 
+    /// Counts the changes of members and connections.
+    private(set) var changes = 0
+
     init(own: NodeID) {
         self.own = own
         connected = [own]
@@ -41,14 +44,17 @@ struct Peers {
     mutating func connect(_ node: NodeID) {
         if !connected.contains(node) { connected.append(node) }
         met.insert(node)
+        changes += 1
     }
 
     mutating func disconnect(_ node: NodeID) {
         connected.removeAll { $0 == node }
         disconnects[node, default: 0] += 1
+        changes += 1
     }
 
     mutating func update(_ member: MemberInfo) {
+        changes += 1
         suspects.removeAll { $0 == member.identity.id }
         if member.state != .alive, member.identity.id != own { suspects.append(member.identity.id) }
         if let index = members.firstIndex(where: { $0.identity.id == member.identity.id }) {
@@ -75,6 +81,7 @@ struct Peers {
         members.removeAll { $0.identity.id == node }
         suspects.removeAll { $0 == node }
         met.remove(node)
+        changes += 1
     }
 
     // MARK: What is asked about them

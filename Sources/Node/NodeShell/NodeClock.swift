@@ -96,12 +96,12 @@ struct NodeClock {
 
     // MARK: The exchange
 
-    /// Returns whether the other nodes are to be asked now.
-    mutating func beginPoll() -> Bool {
+    /// Returns the nodes that are to be asked now.
+    mutating func beginPoll(among peers: some Collection<NodeID>) -> [NodeID] {
         let nowMs = SystemClock.monotonicMs
-        guard nowMs >= nextPollMs else { return false }
+        guard nowMs >= nextPollMs else { return [] }
         nextPollMs = nowMs + cluster.pollIntervalMs
-        return true
+        return cluster.choosePeersToPoll(among: peers.sorted())
     }
 
     /// Returns the request for a node, unless it still owes a response. An earlier release shows its clocks in its report on peers.

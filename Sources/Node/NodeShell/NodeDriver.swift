@@ -237,7 +237,9 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
     /// Time has passed.
     private func tick() {
         if let (level, text) = clock.review(storing: storage, of: transport.identity.name) { note(level, text) }
-        if clock.beginPoll() { for connection in bulk.values { askForClocks(on: connection) } }
+        for node in clock.beginPoll(among: bulk.keys) {
+            if let connection = bulk[node] { askForClocks(on: connection) }
+        }
         handle(.tick)
     }
 

@@ -17,6 +17,8 @@ package struct ClusterAnswers: Sendable {
     package var features: ClusterFeatures?
     /// All topics, or why they are not known.
     package var topics: Result<[TopicInfo], ClientError> = .success([])
+    /// What is known of the topics if `topics` has failed for lack of a quorum.
+    package var survivingTopics: SurvivingTopics?
     /// All work queues; nil when they are not known.
     package var queues: [QueueInfo]? = []
     /// All consumer groups, if they were asked for; nil when they are not known.
@@ -58,7 +60,7 @@ package struct ClusterAnswers: Sendable {
         self.peers = await peers
         let contents = await listed
         (topics, queues, groups, lateNodes) = (contents.topics, contents.queues, contents.groups, contents.lateNodes)
-        groupsIdleMs = contents.groupsIdleMs
+        (groupsIdleMs, survivingTopics) = (contents.groupsIdleMs, contents.survivingTopics)
         unfinishedRestore = await restore
         topicsBeingRestored = await restoredTopics ?? []
         self.backups = await backups

@@ -38,7 +38,8 @@ package struct ClusterDiagnosis {
             keys(ring), restore, lostDirectories, nodes, ClusterTimeHealth(answers).problems, clocks.problems,
             StoredDamage(answers, labels).problems,
             ConnectionMatrix(answers, labels).problems, PartitionHealth(answers).problems(answers, labels),
-            Delays(answers).problems, EarlySigns(answers, labels).problems, QueueHealth(answers).problems,
+            SharedZones(answers).problems, Delays(answers).problems, EarlySigns(answers, labels).problems,
+            QueueHealth(answers).problems,
             KeyStorageHealth(answers).problems, BackupHealth(answers.backups).problems,
         ]
         return Array(groups.joined())

@@ -27,10 +27,12 @@ struct ConnectionMatrix {
             guard let first = failing.first else { return nil }
             let names = failing.map { labels[$0.from] }.sorted()
             let verb = names.count == 1 ? "does" : "do"
+            let isIsolated = failing.count > 1 && 2 * failing.count >= alive.count
+            let remedy = isIsolated ? "; until then, stopping \(labels[target.id]) spares requests the detours" : ""
             return Problem(
                 .notConnected,
                 "\(names.joined(separator: ", ")) \(verb) not reach \(labels[target.id]) at \(target.address) (\(first.reason))",
-                fix: "check its --advertise address and firewalls: stormo wire ping --all"
+                fix: "check its --advertise address and firewalls: stormo wire ping --all" + remedy
             )
         }
     }

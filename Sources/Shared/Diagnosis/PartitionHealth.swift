@@ -47,16 +47,30 @@ package struct PartitionHealth {
         topic.configuration.inSyncMinimum(ofReplicas: partition.replicas.count)
     }
 
+    /// The names of whole topics, and `TOPIC/N` for single partitions.
+    private func unavailable(_ found: SurvivingTopics) -> [String] {
+        let partly = found.topics.flatMap { topic -> [String] in
+            let lost = topic.partitions.filter {
+                $0.extent == nil || $0.inSync.count(where: isAlive) < needed($0, topic)
+            }
+            return lost.count == topic.partitions.count ? [topic.name] : lost.map { "\(topic.name)/\($0.index)" }
+        }
+        return (found.unreadable + partly).sorted()
+    }
+
     /// At most one line for each kind of trouble, the worst first.
     func problems(_ answers: ClusterAnswers, _ labels: NodeLabels) -> [Problem] {
         let topics: [TopicInfo]
         do throws(ClientError) { topics = try answers.topics.get() } catch {
             let missing = cluster.ringMembers.filter { !isAlive($0.id) }
             let down = missing.map { labels[$0.id] }.sorted().joined(separator: " and ")
+            let fix = missing.first.map { "\(down): \(Problem.start($0))" } ?? "ask again in a moment"
+            let lost = answers.survivingTopics.map(unavailable) ?? []
+            let unknown = Problem(.topicsUnknown, "the topics are not known (\(error))", fix: fix)
+            guard !lost.isEmpty else { return [unknown] }
             return [
-                Problem(
-                    .topicsUnknown, "the topics are not known (\(error))",
-                    fix: missing.first.map { "\(down): \(Problem.start($0))" } ?? "ask again in a moment")
+                Problem(.noData, "these topics and partitions are unavailable: \(PartitionNames.list(lost))", fix: fix),
+                unknown,
             ]
         }
         let silent = Set(answers.statistics.filter { (try? $0.statistics.get()) == nil }.map(\.member.id))

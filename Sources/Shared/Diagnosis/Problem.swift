@@ -10,6 +10,7 @@ package struct Problem: Encodable, Sendable, Hashable {
         case nodeDown = "node_down"
         case nodeReinstalled = "node_reinstalled"
         case sharedHost = "shared_host"
+        case sharedZone = "shared_zone"
         case noAnswer = "no_answer"
         case readOnly = "read_only"
         case recovering = "recovering"

@@ -29,6 +29,7 @@ struct RestoreRun: Sendable {
     mutating func run() async throws {
         isResumed = try await claim()
         try await bring()
+        try await CopiedKey(Accounts.key).updateCopies(in: client)
         try await ClusterLineage.store(ClusterLineage.after(restoring: entry.manifest), in: client)
         try await client.delete(UnfinishedRestore.key)
     }

@@ -76,6 +76,7 @@ struct FrameVector: Decodable {
                 "stats",
                 .stats(NodeStatistics(items: [.init(name: "reads", value: 0), .init(name: "writes", value: .max)]))
             ),
+            ("topicCopiesRequest", .topicCopiesRequest(TopicCopiesRequest(after: []))),
             ("extentsRequest", .extentsRequest(ExtentsRequest(partitions: [PartitionID(topic: TopicID(7), index: 5)]))),
             (
                 "extents",
@@ -120,6 +121,7 @@ struct FrameVector: Decodable {
                     LiveScan(
                         prefix: [], after: [0x61], limit: 1, keysOnly: true, isDescending: false, deadBeforeMs: 5_000))
             ),
+            ("linkReport", .linkReport(LinkReport(unreached: [NodeID(2), NodeID(3)]))),
             ("diskReport", .diskReport(DiskReport(syncUs: 30_000, isTrailing: true))),
             ("clockRequest", .clockRequest),
             (

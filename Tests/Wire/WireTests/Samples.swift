@@ -115,6 +115,8 @@ enum Samples {
             .deleteIncarnation(DeleteIncarnation(name: "t", id: TopicID(.max))),
             .spaceReport(SpaceReport(isReadOnly: true, outcomePercent: 90)),
             .liveScan(LiveScan(prefix: [1], after: [], limit: 1, keysOnly: true, isDescending: false, deadBeforeMs: 5)),
+            .linkReport(LinkReport(unreached: [NodeID(2), NodeID(3)])),
+            .topicCopiesRequest(TopicCopiesRequest(after: [0, 1])),
             .diskReport(DiskReport(syncUs: 30_000, isTrailing: true)),
             .diskProbed(DiskProbed(round: 7, syncMs: 2)), .clockRequest, .confirmClocks, .timeRequest,
             .timeReading(

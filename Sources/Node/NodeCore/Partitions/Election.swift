@@ -99,6 +99,7 @@ extension PartitionReplicas {
             guard partition.log?.isBlank == false, !Mutation.copyElsewhereKept.isOn else { return }
             return dropLog(id, because: "other nodes have the partition now", livesOn: true, &context)
         }
+        follower.takeover.recordReview(context)
         guard mayLead(partition, follower, configuration, context) else {
             follower.leader = configuration.primary
             // Clients that ask show that the partition is needed. Without them, the replicas watch over it themselves.
@@ -121,7 +122,7 @@ extension PartitionReplicas {
     // MARK: Whose turn it is
 
     /// Whether this node should be primary: it is named, or the named one is dead and it is this one's turn among the
-    /// living members of the in-sync set, or the named one lacks committed records. Never without the log that the set knows:
+    /// living members of the in-sync set, or the named one lacks committed records or is stranded. Never without the log that the set knows:
     /// that would be an unclean election.
     func mayLead(
         _ partition: Partition, _ follower: Follower, _ configuration: PartitionConfiguration, _ context: NodeContext
@@ -135,7 +136,7 @@ extension PartitionReplicas {
         }
         guard context.cannotLead(configuration.primary) else {
             follower.leaderlessSinceMs = nil
-            return false
+            return mayReplaceStrandedPrimary(of: partition.id, follower, configuration, context)
         }
         let since = follower.leaderlessSinceMs ?? context.nowMs
         follower.leaderlessSinceMs = since
@@ -170,9 +171,10 @@ extension PartitionReplicas {
         _ id: PartitionID, _ configuration: PartitionConfiguration, _ context: inout NodeContext
     ) {
         let isDead = context.cannotLead(configuration.primary)
-        guard isDead || configuration.epoch == 0 else { return }
-        context.announceConfiguration(
-            of: id, to: isDead ? successors(of: configuration, context) : [configuration.primary])
+        if isDead || context.isStranded(configuration.primary, in: id, configuration) {
+            context.announceConfiguration(of: id, to: successors(of: configuration, context))
+        }
+        if !isDead, configuration.epoch == 0 { context.announceConfiguration(of: id, to: [configuration.primary]) }
     }
 
     /// Living members of the in-sync set, in the order in which they should take over.
@@ -250,7 +252,9 @@ extension PartitionReplicas {
             // Who is taken for dead, as mostly the previous primary, leaves the in-sync set at once: to wait until its silence
             // shows again would only add to the time without publishes.
             followers: configuration.replicas.filter { $0 != context.identity.id }.map {
-                FollowerProgress(node: $0, next: log.end, lastAnsweredMs: context.isDead($0) ? 0 : context.nowMs)
+                FollowerProgress(
+                    node: $0, next: log.end,
+                    lastAnsweredMs: context.reaches(context.identity.id, $0) ? context.nowMs : 0)
             },
             electionEnd: log.end, durableEnd: log.facts.firstOffset,
             highWatermark: min(log.facts.highWatermark, log.end),
@@ -289,6 +293,7 @@ extension PartitionReplicas {
         guard let partition = partitions[id], let primary = partition.primary else { return }
         report(.info, "\(context.identity.name) is no longer primary of", id, ": \(reason)", context)
         partition.role = .follower(Follower(nextLoadMs: context.nowMs + context.limits.operationTimeoutMs / 4))
+        partition.follower?.takeover = Takeover(notBeforeMs: context.nowMs + limits.resignPauseMs)
         wake(.one(id))
         for produce in primary.produces {
             context.refuse(

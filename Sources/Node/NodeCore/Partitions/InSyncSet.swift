@@ -43,6 +43,8 @@ extension PartitionReplicas {
         guard configuration != primary.configuration || !primary.proposed.isEmpty else {
             return restOnPreferred(partition, primary, &context)
         }
+        // Without a quorum the change would fail at once, time and again.
+        if context.hasLostPeers, !context.isConnectedToQuorum(of: PartitionConfiguration.key(partition.id)) { return }
         guard acquireTurn(for: partition, primary.isReady ? .background : .requested, context) else { return }
         propose(partition, primary, configuration, &context)
     }
@@ -193,7 +195,8 @@ extension PartitionReplicas {
             // Who has to go does not wait.
             !primary.configuration.wanted.contains(context.identity.id) || context.peers.isTrailing(context.identity.id)
                 || context.nowMs >= primary.beganMs + limits.preferredPrimaryMs,
-            context.nowMs >= partition.nextResignMs, readySuccessors(of: primary, context).contains(preferred)
+            context.nowMs >= partition.nextResignMs, readySuccessors(of: primary, context).contains(preferred),
+            mayHandOver(to: preferred, partition.id, primary.configuration, context)
         else {
             primary.isHandingOver = isLeaving
             return

@@ -116,7 +116,14 @@ final class Follower {
     /// one.
     var isReplica: Bool?
     /// The primary, as far as known.
-    var leader: NodeID? { didSet { if leader != oldValue { idleSinceMs = nil } } }
+    var leader: NodeID? {
+        didSet {
+            guard leader != oldValue else { return }
+            idleSinceMs = nil
+            takeover.requireReview()
+        }
+    }
+    var takeover = Takeover()
     /// Since when its appends have said that this log is complete and committed; nil when the last one did not.
     var idleSinceMs: UInt64?
     /// When something was last heard from it.

@@ -211,7 +211,9 @@ struct PartitionReplicas {
     /// When a follower that does not expect silence reads the configuration. Among many partitions, a living primary that is silent
     /// most likely waits for its turn.
     func loadDueMs(_ follower: Follower, _ context: NodeContext) -> UInt64 {
-        guard let leader = follower.leader, leader != context.identity.id, !context.cannotLead(leader) else {
+        guard let leader = follower.leader, leader != context.identity.id, !context.cannotLead(leader),
+            !needsLinkReview(follower, context)
+        else {
             return follower.nextLoadMs
         }
         let patientUntilMs = hasManyPartitions ? (follower.doubtsSinceMs ?? context.nowMs) + limits.restVisitMs : 0

@@ -31,7 +31,7 @@ extension PartitionReplicas {
         guard let leader = follower.leader, let sinceMs = follower.idleSinceMs else { return false }
         let hasSettled =
             follower.leaderHeardMs - sinceMs >= limits.restAfterMs / 2 || context.peers.has(.fourthRelease, at: leader)
-        return hasSettled && context.peers.isAvailable(leader)
+        return hasSettled && context.peers.isAvailable(leader) && !needsLinkReview(follower, context)
             && context.nowMs < follower.leaderHeardMs + 2 * limits.restHeartbeatMs + context.limits.operationTimeoutMs
     }
 

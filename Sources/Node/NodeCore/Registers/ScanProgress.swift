@@ -17,19 +17,34 @@ final class ScanProgress {
     /// Nil during the first page.
     private var last: [UInt8]?
     private var limit: UInt32
+    /// What the first round asks each member for, if that is less than a whole page.
+    private var share: UInt32?
 
     /// - Parameter deletedSinceMs: the requester needs the tombstones from this time on; nil for all of them.
     init(_ request: ScanRequest, deletedSinceMs: UInt64?, _ context: NodeContext) {
         (self.request, limit) = (request, request.limit)
+        share = context.ring.flatMap { Self.share(of: request.limit, in: $0.layout) }
         // Replicas refuse older frames, so no round that found such a key alive can still change it.
         let limits = context.limits
         let settledMs = limits.operationAgeMaxMs + limits.operationTimeoutMs + 2 * limits.clockDriftMaxMs
         deadBeforeMs = deletedSinceMs.map { min($0, context.wallMs).less(Int64(settledMs)) }
     }
 
+    /// The most keys of a page that one member is likely to hold: its part, and two standard deviations. Nil for most of the page.
+    private static func share(of limit: UInt32, in layout: RingLayout) -> UInt32? {
+        guard layout.members.count > layout.replicas + 1 else { return nil }
+        let sizes = Dictionary(grouping: layout.members, by: \.zone).values.map(\.count)
+        // A zone has at least one replica of every key, unless there are more zones than replicas.
+        let ofSmallestZone = min(1, Double(layout.replicas) / Double(sizes.count)) / Double(sizes.min() ?? 1)
+        let mean = Double(limit) * max(Double(layout.replicas) / Double(layout.members.count), ofSmallestZone)
+        // The members' parts of the ring differ too.
+        let share = UInt32(1.1 * mean + 2 * mean.squareRoot()) + 2
+        return share < limit ? share : nil
+    }
+
     var message: Message {
         var next = request
-        (next.after, next.limit) = (last ?? request.after, limit)
+        (next.after, next.limit) = (last ?? request.after, share ?? limit)
         guard omitsDead, let deadBeforeMs else { return .replicaScan(next) }
         return .liveScan(
             LiveScan(
@@ -59,6 +74,7 @@ final class ScanProgress {
         omitsDead =
             isMostlyDead
             && members.allSatisfy { $0 == peers.own || peers.isAvailable($0) && peers.has(.sixthRelease, at: $0) }
+        if omitsDead { share = nil }
         return omitsDead
     }
 
@@ -67,12 +83,14 @@ final class ScanProgress {
     /// Adds the result of a round. Returns the response, or nil if another round follows.
     func add(_ found: [ScanItem], resumeAfter: [UInt8]?, hasTime: Bool, bytesMax: Int) -> ScanAnswer? {
         items = items.isEmpty ? found : items + found
-        if omitsDead { bytes += found.reduce(0) { $0 + $1.key.bytes.count + $1.cell.contentBytes } }
+        let wasNarrow = share.take() != nil
+        if omitsDead || wasNarrow { bytes += found.reduce(0) { $0 + $1.key.bytes.count + $1.cell.contentBytes } }
         // An empty page would only make the client ask again, and a new request begins with a round that lists the dead keys.
-        guard resumeAfter != nil, hasTime, items.isEmpty || omitsDead && room > 0 && bytes < bytesMax else {
+        guard resumeAfter != nil, hasTime, items.isEmpty || (omitsDead || wasNarrow) && room > 0 && bytes < bytesMax
+        else {
             return ScanAnswer(items: items, resumeAfter: resumeAfter)
         }
-        (last, limit) = (resumeAfter, min(4 * limit, UInt32(WireLimits.scanItemsMax)))
+        (last, limit) = (resumeAfter, wasNarrow ? UInt32(room) : min(4 * limit, UInt32(WireLimits.scanItemsMax)))
         return nil
     }
 }

@@ -23,6 +23,14 @@ struct Bootstrap {
     var searchEndMs: UInt64?
     /// Members that have sent a bootstrap request, which only a node without a ring does.
     var nodesWithoutRing: [NodeID] = []
+    /// The initial members of `proposal`, as the membership described them.
+    var founders: [PeerIdentity] = []
+    /// When the members that have not voted get the proposal again.
+    var nextProposalMs: UInt64 = 0
+    var questionTurn = 0
+
+    /// Nodes that are asked for a ring at a time. Each may answer with a whole ring, which takes milliseconds to decode.
+    static let questionsMax = 8
 }
 
 extension RingManager {
@@ -33,26 +41,25 @@ extension RingManager {
         let nodes = context.peers.members.filter { $0.identity.role == .node && $0.state == .alive }.map(\.identity)
         if bootstrap.searchEndMs == nil { bootstrap.searchEndMs = context.nowMs + limits.bootstrapSearchMs }
         bootstrap.nodesWithoutRing.removeAll { context.peers.state(of: $0) == nil }
-        guard !bootstrap.isBarred, hasSearchedForRing(context),
-            let candidate = candidate(among: nodes.filter { context.peers.isSeed($0.id) }, context)
-        else {
+        let founders = founders(among: nodes.filter { context.peers.isSeed($0.id) }, context)
+        if founders.map(\.id) != bootstrap.founders.map(\.id) { (bootstrap.votes, bootstrap.nextProposalMs) = ([], 0) }
+        if Swift.exchange(&bootstrap.founders, with: founders) != founders { bootstrap.proposal = nil }
+        // The initial member with the lowest id collects the votes; the others only ask whether the ring is in force yet.
+        guard !bootstrap.isBarred, hasSearchedForRing(context), founders.first?.id == context.identity.id else {
             return askForRing(nodes, &context)
         }
-        if bootstrap.proposal?.members.map(\.id) != candidate.members.map(\.id) { bootstrap.votes = [] }
+        let candidate = bootstrap.proposal ?? candidate(of: founders, context)
         bootstrap.proposal = candidate
-        // The initial member with the lowest id collects the votes; the others only ask whether the ring is in force yet.
-        guard candidate.members.first?.id == context.identity.id else {
-            for node in nodes where node.id != context.identity.id {
-                context.send(.bootstrapRequest(BootstrapRequest(ring: candidate)), to: node.id)
-            }
-            return
-        }
         guard let sequence = vote(for: candidate, context) else { return askForRing(nodes, &context) }
         // Who founds alone has no other votes to wait for, only its own.
         if candidate.members.count == 1, sequence > context.gate.durable { bootstrap.nextMs = context.nowMs }
         if !bootstrap.votes.contains(context.identity.id) { bootstrap.votes.append(context.identity.id) }
-        for member in candidate.members where !bootstrap.votes.contains(member.id) {
-            context.send(.bootstrapRequest(BootstrapRequest(ring: candidate)), to: member.id)
+        if context.nowMs >= bootstrap.nextProposalMs {
+            bootstrap.nextProposalMs =
+                context.nowMs + limits.bootstrapIntervalMs * UInt64(founders.count / Bootstrap.questionsMax)
+            for member in candidate.members where !bootstrap.votes.contains(member.id) {
+                context.send(.bootstrapRequest(BootstrapRequest(ring: candidate)), to: member.id)
+            }
         }
         formIfUnanimous(&context)
     }
@@ -73,21 +80,25 @@ extension RingManager {
     private mutating func askForRing(_ nodes: [PeerIdentity], _ context: inout NodeContext) {
         let own = RingMember(
             id: context.identity.id, name: context.identity.name, address: context.identity.address,
-            zone: context.identity.zone,
-            virtualNodes: context.limits.virtualNodes)
+            zone: context.identity.zone, virtualNodes: 1)
         let question = Ring(
             clusterID: .none, epoch: Epoch(1), replicationFactor: context.limits.replicationFactor, members: [own])
-        for node in nodes where node.id != context.identity.id {
+        let others = nodes.filter { $0.id != context.identity.id }
+        for _ in others.prefix(Bootstrap.questionsMax) {
+            bootstrap.questionTurn += 1
+            let node = others[bootstrap.questionTurn % others.count]
             context.send(.bootstrapRequest(BootstrapRequest(ring: question)), to: node.id)
         }
     }
 
-    /// The ring of the initial members, which follows from who they are: every initial member proposes the same one.
-    private func candidate(among nodes: [PeerIdentity], _ context: NodeContext) -> Ring? {
-        guard nodes.count >= context.limits.bootstrapExpect, nodes.contains(where: { $0.id == context.identity.id })
-        else { return nil }
-        let initialMembers = nodes.sorted { $0.id < $1.id }.prefix(context.limits.bootstrapExpect)
-        guard initialMembers.contains(where: { $0.id == context.identity.id }) else { return nil }
+    /// The initial members in the order of their ids; none while too few seeds are here.
+    private func founders(among seeds: [PeerIdentity], _ context: NodeContext) -> [PeerIdentity] {
+        guard seeds.count >= context.limits.bootstrapExpect else { return [] }
+        return Array(seeds.sorted { $0.id < $1.id }.prefix(context.limits.bootstrapExpect))
+    }
+
+    /// The ring of the initial members, which follows from who they are.
+    private func candidate(of initialMembers: [PeerIdentity], _ context: NodeContext) -> Ring {
         var writer = ByteWriter()
         writer.text(context.clusterName)
         for initialMember in initialMembers { writer.integer(initialMember.id.rawValue) }
@@ -103,9 +114,10 @@ extension RingManager {
 
     /// Votes; says when the vote is durable, or nil when this node has voted for other initial members.
     private mutating func vote(for ring: Ring, _ context: NodeContext) -> JournalSequence? {
-        if let bytes = context.store.fact(.bootstrapVote), let previous = Ring(encoded: bytes) {
+        let stored = context.store.fact(.bootstrapVote)
+        if stored == ring.encoded { return bootstrap.votedAt }
+        if let stored, let previous = Ring(encoded: stored) {
             guard previous.members.map(\.id) == ring.members.map(\.id) else { return nil }
-            if previous == ring { return bootstrap.votedAt }
         }
         bootstrap.votedAt = context.store.apply(.fact(.bootstrapVote, ring.encoded))
         return bootstrap.votedAt

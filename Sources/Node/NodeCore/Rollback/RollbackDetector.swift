@@ -19,9 +19,18 @@ struct RollbackDetector {
     private var checked: [NodeID] = []
     /// The last journal entry that a mark covers; nil while this era of this run has no mark.
     private var markedEntry: JournalSequence?
-    private var hasUnsavedPeers = false
     private var savedMs: UInt64 = 0
     private var nextRequestMs: UInt64 = 0
+    /// When all peers get the next mark, and whether some lack the latest one.
+    private var broadcast: (dueMs: UInt64, isOwed: Bool) = (0, false)
+    private var witnessTurn = 0
+    /// Until then this node has had writes lately, so it may share a quorum with the sender of a mark.
+    private var activeUntilMs: UInt64 = 0
+    /// Since when the marks of peers have waited for a save.
+    private var unsavedSinceMs: UInt64?
+
+    /// The peers that get every mark: as many as a cluster of three has.
+    private static let witnesses = 2
 
     /// Any id that no operation uses will do, because responses are recognised by their type.
     private static let requestID = OperationTable.foreignRequest(1)
@@ -70,7 +79,7 @@ struct RollbackDetector {
 
     /// Records a peer's message. The caller has acted on `isBehind` already.
     mutating func record(_ marks: Marks, from node: NodeID, _ context: inout NodeContext) {
-        if let mark = marks.own, ledger.remember(mark, of: node) { hasUnsavedPeers = true }
+        if let mark = marks.own, ledger.remember(mark, of: node) { unsavedSinceMs = unsavedSinceMs ?? context.nowMs }
         guard !checked.contains(node) else { return }
         checked.append(node)
         if durableMark != nil { context.send(message(for: node), to: node) }
@@ -88,9 +97,20 @@ struct RollbackDetector {
         (durableMark, pendingMark) = (pending.mark, nil)
         // An image has all of a sync or none of it, so the mark also covers the entries that shared its sync.
         if context.syncs.areCostly { markedEntry = max(markedEntry ?? sequence, sequence) }
-        for node in context.peers.connected where checked.contains(node) && !context.peers.isOlder(node) {
-            context.send(message(for: node), to: node)
+        sendMark(&context)
+    }
+
+    /// Sends the latest mark to all peers if that is due, and otherwise to the witnesses, which change with each broadcast.
+    private mutating func sendMark(_ context: inout NodeContext) {
+        var peers = context.peers.connected.filter { checked.contains($0) && !context.peers.isOlder($0) }
+        broadcast.isOwed = peers.count > Self.witnesses && context.nowMs < broadcast.dueMs
+        if broadcast.isOwed {
+            peers = (0..<Self.witnesses).map { peers[(witnessTurn + $0) % peers.count] }
+        } else {
+            broadcast.dueMs = context.nowMs + context.limits.markBroadcastMs
+            witnessTurn += Self.witnesses
         }
+        for node in peers { context.send(message(for: node), to: node) }
     }
 
     /// Ends the wait at its deadline, repeats lost requests, and saves the marks of a node that has gone quiet.
@@ -102,12 +122,20 @@ struct RollbackDetector {
                 requestMarks(of: node, &context)
             }
         }
-        if context.nowMs >= savedMs + 2 * context.limits.markIntervalMs { save(&context) }
+        if broadcast.isOwed, context.nowMs >= broadcast.dueMs { sendMark(&context) }
+        if context.nowMs >= savedMs + 2 * context.limits.markIntervalMs, needsSave(context) { save(&context) }
+    }
+
+    /// Every acknowledged write has another replica, which saves the marks of that moment at once. The other nodes know them from
+    /// memory, and spare their disks a sync for each write of the cluster.
+    private func needsSave(_ context: NodeContext) -> Bool {
+        hasProgress(context)
+            || unsavedSinceMs.map { $0 < activeUntilMs || context.nowMs >= $0 + context.limits.idleMarksMs } ?? false
     }
 
     /// Whether every peer is checked and every mark saved, so that `tick` has nothing to do.
     func isIdle(_ context: NodeContext) -> Bool {
-        !hasProgress(context) && !hasUnsavedPeers && !context.isAwaitingMarks
+        !needsSave(context) && !context.isAwaitingMarks
             && context.peers.connected.allSatisfy { $0 == context.identity.id || checked.contains($0) }
     }
 
@@ -123,9 +151,9 @@ struct RollbackDetector {
         markedEntry.map { $0 < context.syncs.lastUrgent(upTo: context.store.latest) } ?? true
     }
 
-    private mutating func save(_ context: inout NodeContext) {
+    mutating func save(_ context: inout NodeContext) {
         let hasProgress = hasProgress(context)
-        guard hasProgress || hasUnsavedPeers, pendingMark == nil, context.store.acceptsDeletions,
+        guard hasProgress || unsavedSinceMs != nil, pendingMark == nil, context.store.acceptsDeletions,
             let ring = context.ring
         else { return }
         ledger.limitPeers(to: ring)
@@ -133,7 +161,8 @@ struct RollbackDetector {
         let step = hasProgress ? ledger.advance(run: run) : nil
         let sequence = hasProgress ? context.store.apply(ledger.entry) : context.applyDeferred(ledger.entry)
         if let step { pendingMark = (ProgressMark(era: context.era, run: run, step: step), sequence) }
-        (markedEntry, hasUnsavedPeers, savedMs) = (sequence, false, context.nowMs)
+        if hasProgress { activeUntilMs = context.nowMs + 2 * context.limits.markBroadcastMs }
+        (markedEntry, unsavedSinceMs, savedMs) = (sequence, nil, context.nowMs)
     }
 
     private func endWaitIfComplete(_ context: inout NodeContext) {

@@ -42,12 +42,16 @@ package struct ClusterClock: Sendable {
     private let spreadMsMax: Int64
     /// How long a new lead is on probation.
     private let leapWaitMs: UInt64
+    private let pollsMax: Int
     private let floorMs: UInt64
     private let isFloorAgreed: Bool
 
     private var members: [NodeID] = []
     private var replicaSets: [[NodeID]] = []
     private var samples: [ClockSample] = []
+    /// Whether the last review found all clocks in agreement. Such samples lead to no step, so they may be older.
+    private var isCalm = false
+    private var pollTurn = 0
     /// Since when most hosts' clocks are far from the time of day, by the monotonic clock.
     private var leapSinceMs: UInt64?
     /// The offset up to which the host says that it has slept. The node serves nothing until it has settled that.
@@ -87,6 +91,7 @@ package struct ClusterClock: Sendable {
         leapMsMin = Int64(max(limits.clockDriftMaxMs, 500))
         spreadMsMax = Int64(min(limits.clockDriftMaxMs, 500) / 10)
         leapWaitMs = limits.clockLeapWaitMs
+        pollsMax = limits.clockPollsMax
     }
 
     /// Returns the time for a step of the node. Until it is known, it is the host's and commits to nothing.
@@ -118,6 +123,14 @@ package struct ClusterClock: Sendable {
     /// How often the other nodes are asked for their readings.
     package var pollIntervalMs: UInt64 { standing.isKnown ? 1_000 : 100 }
 
+    /// Returns the peers to ask now. A running node asks all of them only while clocks disagree, so its idle traffic does not grow
+    /// with the cluster.
+    package mutating func choosePeersToPoll(among peers: [NodeID]) -> [NodeID] {
+        guard peers.count > pollsMax, !standing.isKnown || isCalm && poll.hostsReached != nil else { return peers }
+        pollTurn += pollsMax
+        return (0..<pollsMax).map { peers[(pollTurn + $0) % peers.count] }
+    }
+
     /// Sets the nodes whose clocks count: those of the ring in force, with the replicas of each range of its keys.
     package mutating func set(members: [NodeID], replicaSets: [[NodeID]] = [], nowMs: UInt64) {
         (self.members, self.replicaSets) = (members, replicaSets)
@@ -139,7 +152,9 @@ package struct ClusterClock: Sendable {
             (samples, wokeMs, gatheringEndMs, mayHavePaused) = ([], host.monotonicMs, nil, true)
         }
         let previous = exchange(&self.host, with: host)
-        samples.removeAll { $0.receivedMs + Self.sampleAgeMsMax < host.monotonicMs }
+        isCalm = standing == .agreed && hostErrorMs == nil && !isConfirmed && samples.allSatisfy(agrees)
+        let roundMs = isCalm ? UInt64(max(members.count - 2, 0) / pollsMax) * pollIntervalMs : 0
+        samples.removeAll { $0.receivedMs + Self.sampleAgeMsMax + roundMs < host.monotonicMs }
         if decision == nil {
             start(isConfirmed: isConfirmed)
         } else if let sleptToMs {
@@ -158,6 +173,12 @@ package struct ClusterClock: Sendable {
         if isConfirmed || host.monotonicMs >= doubtEndMs { doubtedMs = 0 }
         if mayHavePaused, gather(poll) || isConfirmed { mayHavePaused = false }
         standing = mayHavePaused ? .awaited : floorMs > nowMs ? .behindOwnFloor : .agreed
+    }
+
+    private func agrees(_ sample: ClockSample) -> Bool {
+        guard let time = sample.time, sample.decision == decision else { return !members.contains(sample.node) }
+        return abs(time.nearest(to: offsetMs) - offsetMs) <= spreadMsMax
+            && abs(sample.host.nearest(to: dayMs) - dayMs) <= leapMsMin
     }
 
     private func timeMs(atMs monotonicMs: UInt64) -> UInt64 {

@@ -2,10 +2,10 @@ package import Wire
 
 /// The latest round trips of a node's requests for the other nodes' clocks.
 package struct RoundTrips: Sendable {
-    /// A slow link has lasted once so many round trips in a row were slow. There is one each second.
+    /// A slow link has lasted once so many round trips in a row were slow. There is one each second in a small cluster.
     private static let keptPerPeer = 8
-    /// A peer that has not answered for this long is forgotten.
-    private static let silenceMsMax: UInt64 = 10_000
+    /// A peer that has not answered for this long is forgotten. The largest cluster polls each peer within 16 s.
+    private static let silenceMsMax: UInt64 = 20_000
 
     private var peers: [(node: NodeID, latestMs: [UInt64], heardMs: UInt64)] = []
 

@@ -103,6 +103,8 @@ struct TimerLane {
     private var extraPatienceMs: UInt64 = 0
     /// The time of the oldest due timer at the last read.
     private var oldestDueMs: UInt64?
+    /// Whether it has passed over a timer whose keys are out of this node's reach. Such a timer would fail every round that it is in.
+    private(set) var hasPassedTimers = false
     /// Why the last round failed.
     private(set) var failure: ErrorMessage?
 
@@ -160,6 +162,8 @@ struct TimerLane {
             {
                 if entries.isEmpty, DueTimer(item.key, accepted.cell) == nil {
                     unreadable.append(item.key)
+                } else if Self.isOutOfReach(item.key, accepted.cell, context) {
+                    hasPassedTimers = true
                 } else {
                     entries.append(
                         Entry(key: item.key, accepted: accepted, dueMs: timeMs, patienceMs: rank * limits.patienceMs))
@@ -228,6 +232,16 @@ struct TimerLane {
         let (nodes, own) = (context.replicaSet(of: key).nodes, context.identity.id)
         guard nodes.contains(own) else { return nil }
         return UInt64(nodes.count { weight($0) < weight(own) && context.peers.isAvailable($0) })
+    }
+
+    private static func isOutOfReach(_ key: Key, _ cell: Cell, _ context: NodeContext) -> Bool {
+        guard context.hasLostPeers else { return false }
+        if case .record(let id, _, let waiting)? = DueTimer(key, cell)?.content, waiting.hasPointer,
+            context.isOutOfReach(id.pointer)
+        {
+            return true
+        }
+        return context.isOutOfReach(key)
     }
 
     private func horizonMs(_ context: NodeContext) -> UInt64 {

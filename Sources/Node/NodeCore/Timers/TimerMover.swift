@@ -18,6 +18,8 @@ struct TimerMover {
     private var ready: Deque<Key> = []
     private var shares: RoundShares
     private var warned: Set<Key> = []
+    /// The prefixes of the lanes with timers that were out of reach.
+    private var passed: Set<Key> = []
     /// The search goes on after this key; nil once it has ended.
     private var searchedTo: [UInt8]?
     /// When `ready` is filled again, by the monotonic clock.
@@ -34,6 +36,11 @@ struct TimerMover {
 
     mutating func restartSearch(_ limits: CoreLimits.Timers) {
         if limits.searchesStore, !TimerMutation.noTimerSearch.isOn { searchedTo = [] }
+    }
+
+    /// A new connection may have brought their timers within reach.
+    mutating func revisitPassedLanes(_ context: NodeContext) {
+        for prefix in exchange(&passed, with: []).sorted() { open(prefix, context) }
     }
 
     mutating func record(stored key: Key, in part: TimerLane.Part, _ context: NodeContext) {
@@ -153,6 +160,7 @@ struct TimerMover {
             return true
         }
         let (due, unreadable) = lane.select(from: page, context)
+        if lane.hasPassedTimers { passed.insert(lane.prefix) }
         counters[.timersUnreadable] += UInt64(unreadable.count)
         if let key = unreadable.first {
             context.note(.error, "timer \(key.description.debugDescription) has an unknown format and does not fire")

@@ -6,9 +6,13 @@ struct TimerRound {
     enum Step {
         case topic
         case pause
+        case restore
         case move(Int)
         case dropReplaced
     }
+
+    /// A restore ends this long after it has finished a topic, in milliseconds, unless it is killed within its last writes.
+    private static let restoreEndMs: UInt64 = 3_600_000
 
     let topicName: String
     let timers: [DueTimer]
@@ -17,6 +21,8 @@ struct TimerRound {
     private let lane: Key
     private var topic: TopicRegister?
     private var pauses: [TimerPause] = []
+    /// Why it is unknown whether the whole cluster is being restored.
+    private var restoreDoubt: ErrorMessage?
     private var moves: [TimerMove] = []
     private var outstanding = 0
 
@@ -25,9 +31,8 @@ struct TimerRound {
         guard let name = timers.first?.topic else { return nil }
         (self.timers, self.lane, topicName) = (timers, lane, name)
         context.start(.read(.quorum), key: TopicRegister.key(name), for: expect(.topic))
-        for key in [TimerKey.restore, TimerKey.pause(of: name)] {
-            context.start(.read(.quorum), key: key, for: expect(.pause))
-        }
+        context.start(.read(.quorum), key: TimerKey.restore, for: expect(.restore))
+        context.start(.read(.quorum), key: TimerKey.pause(of: name), for: expect(.pause))
     }
 
     var isOver: Bool { outstanding == 0 }
@@ -37,12 +42,12 @@ struct TimerRound {
         _ context: inout NodeContext
     ) {
         outstanding -= 1
-        failure = failure ?? result.error
+        if case .restore = step { restoreDoubt = result.error } else { failure = failure ?? result.error }
         switch (step, result) {
         case (.topic, .read(let found)):
             topic = found?.cell.value(atMs: 0).flatMap { TopicRegister($0) }
             if topic == nil { failure = ErrorMessage(code: .unknownTopic, detail: "the topic does not exist") }
-        case (.pause, .read(let found?)):
+        case (.pause, .read(let found?)), (.restore, .read(let found?)):
             if case .value(let bytes) = found.cell.content { pauses.append(TimerPause(bytes)) }
         case (.move(let index), _):
             guard case .transacted(let outcome)? = result.response else { break }
@@ -60,6 +65,11 @@ struct TimerRound {
     }
 
     private mutating func move(to topic: TopicRegister, _ context: inout NodeContext) {
+        // All timers share that one key, so its loss holds back only the topics that a restore may still be filling.
+        if let restoreDoubt, topic.origin?.isOlder(thanMs: Self.restoreEndMs, nowMs: context.wallMs) == false {
+            failure = restoreDoubt
+            return
+        }
         guard !pauses.contains(where: { $0.applies(to: topic.id) }) else {
             failure = ErrorMessage(code: .notReady, detail: "a restore from a backup is not finished")
             return

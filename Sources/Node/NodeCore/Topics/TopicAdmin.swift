@@ -32,6 +32,8 @@ struct TopicProcedure {
         case listTopics
         /// Pages of partitions.
         case listPartitions
+        /// The registers of one topic's partitions, each read by its key.
+        case readPartitions(left: Int)
         /// Registers of partitions that were missing.
         case createPartitions(left: Int)
         /// Registers of partitions that go.
@@ -46,12 +48,21 @@ struct TopicProcedure {
     var stage: Stage
     var topics: [TopicRegister] = []
     var partitions: [(id: PartitionID, configuration: PartitionConfiguration)] = []
+    /// The partitions whose registers have no quorum, and why the last one had none.
+    var unreadable: (indices: [UInt32], reason: ErrorMessage)?
+    /// Whether the topic's register says how many partitions there are.
+    var knowsPartitionCount = true
     var hasCreatedPartitions = false
     /// How often somebody else has changed the topic in between.
     var collisions = 0
 
     /// How many of them are borne.
     static let collisionsMax = 8
+    /// More partitions than these are first looked for by a scan, which is cheaper but needs nearly all nodes.
+    static let readsMax = 32
+
+    /// The one topic whose partitions can be read by key.
+    var countedTopic: TopicRegister? { name.isEmpty || !knowsPartitionCount ? nil : topics.first }
 
     var isDelete: Bool { if case .delete = aim { true } else { false } }
 }
@@ -141,13 +152,20 @@ struct TopicAdmin {
     mutating func topicStepDone(_ id: ProcedureID, _ step: Int, _ result: OperationResult, _ context: inout NodeContext)
     {
         guard let procedure = procedures[id] else { return }
-        if case .failed(let code, let detail) = result {
-            procedures[id] = nil
-            // Asking again is harmless: what has been made or deleted is found so.
-            return context.refuse(
-                procedure.channel, procedure.request, code == .outcomeUnknown ? .notReady : code, detail)
-        }
+        let lacksQuorum =
+            [.noQuorum, .recovering].contains(result.error?.code) && !LinkMutation.lostRegisterHidesTopic.isOn
         switch (procedure.stage, result) {
+        case (.readPartitions(let left), .failed(let code, let detail)) where lacksQuorum:
+            let indices = (procedure.unreadable?.indices ?? []) + [UInt32(step)]
+            procedures[id]?.unreadable = (indices, ErrorMessage(code: code, detail: detail))
+            finishRead(of: id, left: left, &context)
+        case (.readPartitions(let left), .read(let accepted)):
+            if let topic = procedure.countedTopic, let configuration = PartitionConfiguration(in: accepted?.cell) {
+                procedures[id]?.partitions.append((PartitionID(topic: topic.id, index: UInt32(step)), configuration))
+            }
+            finishRead(of: id, left: left, &context)
+        case (.listPartitions, .failed) where lacksQuorum && procedure.countedTopic != nil: readPartitions(id, &context)
+        case (_, .failed(let code, let detail)): fail(id, ErrorMessage(code: code, detail: detail), &context)
         case (.readTopic, .read(let accepted)): topicRead(id, accepted?.cell, &context)
         case (.writeTopic, .written(let answer)): topicWritten(id, answer, &context)
         case (.deleteTopic, .written(let answer)):
@@ -167,7 +185,7 @@ struct TopicAdmin {
                 procedures[id]?.partitions.append((partition, configuration))
             }
             if let after = page.resumeAfter { return list(partitionPrefix(id), after: after, id, &context) }
-            if procedure.isDelete { deletePartitions(id, &context) } else { partitionsListed(id, &context) }
+            usePartitions(id, &context)
         case (.createPartitions(let left), .written):
             procedures[id]?.stage = .createPartitions(left: left - 1)
             if left == 1 { listPartitions(id, &context) }
@@ -176,6 +194,13 @@ struct TopicAdmin {
             if left == 1 { partitionsDeleted(id, &context) }
         default: break
         }
+    }
+
+    /// Asking again is harmless: what has been made or deleted is found so.
+    private mutating func fail(_ id: ProcedureID, _ error: ErrorMessage, _ context: inout NodeContext) {
+        guard let procedure = procedures.removeValue(forKey: id) else { return }
+        let code = error.code == .outcomeUnknown ? .notReady : error.code
+        context.refuse(procedure.channel, procedure.request, code, error.detail)
     }
 
     private mutating func topicRead(_ id: ProcedureID, _ cell: Cell?, _ context: inout NodeContext) {
@@ -206,6 +231,7 @@ struct TopicAdmin {
         case (.delete(let incarnation?), _, _) where found?.id != incarnation:
             // An interrupted deletion may have left partitions, which would still take records.
             procedures[id]?.topics = [TopicRegister(name: procedure.name, id: incarnation, configuration: .init())]
+            procedures[id]?.knowsPartitionCount = false
             listPartitions(id, &context)
         case (.delete, _?, let version?):
             procedures[id]?.stage = .deleteTopic
@@ -269,9 +295,44 @@ struct TopicAdmin {
     }
 
     private mutating func listPartitions(_ id: ProcedureID, _ context: inout NodeContext) {
+        if let topic = procedures[id]?.countedTopic,
+            (1...TopicProcedure.readsMax).contains(Int(topic.configuration.partitions))
+        {
+            return readPartitions(id, &context)
+        }
         procedures[id]?.stage = .listPartitions
         procedures[id]?.partitions = []
+        procedures[id]?.unreadable = nil
         list(partitionPrefix(id), after: [], id, &context)
+    }
+
+    private mutating func readPartitions(_ id: ProcedureID, _ context: inout NodeContext) {
+        guard let topic = procedures[id]?.countedTopic else { return }
+        procedures[id]?.stage = .readPartitions(left: Int(topic.configuration.partitions))
+        procedures[id]?.partitions = []
+        procedures[id]?.unreadable = nil
+        for index in 0..<topic.configuration.partitions {
+            context.readConfiguration(of: PartitionID(topic: topic.id, index: index), for: .topic(id, step: Int(index)))
+        }
+    }
+
+    private mutating func finishRead(of id: ProcedureID, left: Int, _ context: inout NodeContext) {
+        procedures[id]?.stage = .readPartitions(left: left - 1)
+        guard left == 1 else { return }
+        procedures[id]?.partitions.sort { $0.id.index < $1.id.index }
+        usePartitions(id, &context)
+    }
+
+    /// The primary of a deleted topic's partition removes a register that was out of reach, at its next review.
+    private mutating func usePartitions(_ id: ProcedureID, _ context: inout NodeContext) {
+        guard let procedure = procedures[id] else { return }
+        if procedure.isDelete { return deletePartitions(id, &context) }
+        if let (indices, reason) = procedure.unreadable,
+            indices.count == Int(procedure.topics[0].configuration.partitions)
+        {
+            return fail(id, reason, &context)
+        }
+        partitionsListed(id, &context)
     }
 
     private mutating func partitionsListed(_ id: ProcedureID, _ context: inout NodeContext) {
@@ -279,7 +340,7 @@ struct TopicAdmin {
         // Whoever finds a topic half made finishes it, also when it was only asked about: by a description that lacks
         // partitions, clients would map keys to the wrong ones, and its maker may be dead.
         if !procedure.name.isEmpty, !procedure.hasCreatedPartitions, let topic = procedure.topics.first {
-            let present = procedure.partitions.map(\.id.index)
+            let present = Set(procedure.partitions.map(\.id.index) + (procedure.unreadable?.indices ?? []))
             let missing = (0..<topic.configuration.partitions).filter { !present.contains($0) }
             if !missing.isEmpty { return createPartitions(id, topic, missing, &context) }
         }
@@ -292,7 +353,9 @@ struct TopicAdmin {
             }
         }
         let byTopic = Dictionary(grouping: procedure.partitions) { $0.id.topic }
-        let topics = procedure.topics.map { describe($0, byTopic[$0.id] ?? []) }
+        let topics = procedure.topics.map {
+            describe($0, byTopic[$0.id] ?? [], unreadable: procedure.unreadable?.indices ?? [])
+        }
         context.post(.describe(topics, procedure.channel, procedure.request))
     }
 
@@ -345,10 +408,13 @@ struct TopicAdmin {
         }
     }
 
-    private func describe(_ topic: TopicRegister, _ entries: [(id: PartitionID, configuration: PartitionConfiguration)])
+    private func describe(
+        _ topic: TopicRegister, _ entries: [(id: PartitionID, configuration: PartitionConfiguration)],
+        unreadable: [UInt32]
+    )
         -> TopicInfo
     {
-        let infos = entries.map { $0.configuration.info(index: $0.id.index) }
+        let infos = entries.map { $0.configuration.info(index: $0.id.index) } + unreadable.map(PartitionInfo.unreadable)
         return TopicInfo(
             name: topic.name, id: topic.id, configuration: topic.configuration,
             partitions: infos.sorted { $0.index < $1.index })

@@ -80,11 +80,7 @@ struct TransactionCoordinator {
         case .watermark(let id, let batch):
             if let request = self[id] { record(watermark: result, of: batch, for: request, &context) }
         case .outcome(let id):
-            guard let body = requests[id]?.body, let digest = body.idempotency?.digest, case .read(let found?) = result,
-                let stored = found.cell.value(atMs: stampMs)
-            else { break }
-            let isPending = found.cell.intent != nil && !body.batches.isEmpty
-            requests[id]?.replay = StoredOutcome.replay(stored, digest: digest, isPending: isPending)
+            if let request = requests[id] { record(outcome: result, atMs: stampMs, for: request, &context) }
         case .note(let id), .notedBatch(let id):
             if let request = requests[id] { continueReplay(of: request, after: step, result, &context) }
         case .drain(let partition, let step): deferred.handle(step, of: partition, result, primaries, &context)
@@ -150,11 +146,18 @@ struct TransactionCoordinator {
 
     private mutating func begin(_ request: Request, _ context: inout NodeContext) {
         if let replay = request.replay { return finish(request, replay, &context) }
+        let partitions = request.body.batches.map(\.partition)
+        if let key = request.keys.all.first(where: context.isOutOfReach)
+            ?? partitions.lazy.map(DeferredKeys.barrier).first(where: context.isOutOfReach),
+            !LinkMutation.coordinatorWaitsAcrossCut.isOn
+        {
+            let detail = "\(context.identity.name) reaches too few replicas of \(key.label)"
+            return giveUp(request, ErrorMessage(code: .noQuorum, detail: detail), &context)
+        }
         guard context.usesTransactions else {
             request.phase = .awaitingMarker
             return upgrade.ask(&context)
         }
-        let partitions = request.body.batches.map(\.partition)
         if let stalled = partitions.first(where: { stalledUntilMs[$0] ?? 0 > context.nowMs || deferred.isDraining($0) })
         {
             return retry(request, behind: stalled, &context)
@@ -166,6 +169,25 @@ struct TransactionCoordinator {
             primaries.askWatermark(
                 of: partition, for: .transaction(.watermark(request.attemptID, batch: index)), &context)
         }
+    }
+
+    /// Refuses a request before its deadline, so that its client has the time to try a node with other connections.
+    private mutating func giveUp(_ request: Request, _ error: ErrorMessage, _ context: inout NodeContext) {
+        guard let key = request.body.idempotency?.key else { return finish(request, .error(error), &context) }
+        (request.phase, request.hasReadOutcome) = (.refusing(error), true)
+        context.start(.read(.quorum), key: key, for: .transaction(.outcome(request: request.id)))
+    }
+
+    private mutating func record(
+        outcome result: OperationResult, atMs stampMs: UInt64, for request: Request, _ context: inout NodeContext
+    ) {
+        if let digest = request.body.idempotency?.digest, case .read(let found?) = result,
+            let stored = found.cell.value(atMs: stampMs)
+        {
+            let isPending = found.cell.intent != nil && !request.body.batches.isEmpty
+            request.replay = StoredOutcome.replay(stored, digest: digest, isPending: isPending)
+        }
+        if case .refusing(let error) = request.phase { finish(request, .error(error), &context) }
     }
 
     private mutating func resume(afterMarker refusal: ErrorMessage?, _ context: inout NodeContext) {
@@ -297,6 +319,11 @@ struct TransactionCoordinator {
         let isOwn = [.contended, .overloaded, .readOnly].contains(error.code)
         request.lastFailure = ErrorMessage(code: isOwn ? error.code : .noQuorum, detail: error.detail)
         request.failures += 1
+        if error.code == .noQuorum, context.links.hasCuts(at: context.identity.id), request.failures > 1,
+            !LinkMutation.coordinatorWaitsAcrossCut.isOn
+        {
+            return giveUp(request, error, &context)
+        }
         if request.channel == .own, error.code != .contended, request.failures > 1,
             requests.count > context.limits.transactions.patientRequestsMax
         {
@@ -325,6 +352,7 @@ struct TransactionCoordinator {
         case _ where sixteenths < 12: break
         case .pausing, .awaitingMarker, .awaitingWatermarks:
             finish(request, .error(timeout(.noQuorum, "a quorum or a partition's primary did not answer")), &context)
+        case .refusing(let error): finish(request, .error(error), &context)
         case .awaitingTurn:
             turns.withdraw(request.id, keys: request.keysToHold)
             finish(request, .error(timeout(.contended, "too many transactions wait for the same keys")), &context)

@@ -10,6 +10,8 @@ final class TransactionRequest {
         case awaitingSlot
         case attempting
         case pausing(untilMs: UInt64)
+        /// It cannot run at this node, and is refused unless its idempotency key has an outcome.
+        case refusing(ErrorMessage)
         /// It has committed, and the response waits for its records.
         case publishing(Transacted)
         /// The response is a stored outcome, and these reads tell whether its records are still deferred.

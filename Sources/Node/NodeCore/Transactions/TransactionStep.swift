@@ -59,9 +59,11 @@ extension NodeContext {
     mutating func callFirstReplica(of key: Key, _ message: Message, for requester: Requester) {
         // Only a retry competes for an outcome. Here its rounds share their frames with those of the transaction's other keys.
         if SystemKeys(key) == .outcome { return call(identity.id, message, about: key, for: requester) }
-        call(
-            replicaSet(of: key).nodes.first(where: peers.isAvailable) ?? identity.id, message, about: key,
-            for: requester)
+        let first = replicaSet(of: key).nodes.first { node in
+            peers.isAvailable(node)
+                && (links.isEmpty || reachesQuorum(of: key, from: node) || LinkMutation.holdsAtStrandedReplica.isOn)
+        }
+        call(first ?? identity.id, message, about: key, for: requester)
     }
 
     /// Replaces a slot's value if its version is still `version`; nil stands for a slot that was never written.

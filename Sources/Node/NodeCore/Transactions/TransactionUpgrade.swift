@@ -8,6 +8,8 @@ struct TransactionUpgrade {
 
     private var isAsking = false
     private var nextMs: UInt64 = 0
+    /// Whether transactions run although the marker could not be written.
+    private var owesMarker = false
 
     /// Writes or reads the marker, unless that is under way.
     mutating func ask(_ context: inout NodeContext) {
@@ -20,6 +22,10 @@ struct TransactionUpgrade {
 
     /// Watches the marker while an older node outside the ring might be added to it.
     mutating func tick(_ context: inout NodeContext) {
+        if owesMarker, context.nowMs >= nextMs {
+            nextMs = context.nowMs + context.limits.operationTimeoutMs
+            ask(&context)
+        }
         guard !context.usesTransactions, context.limits.transactions.searchesUnasked, !isAsking,
             context.nowMs >= nextMs,
             let ring = context.ring,
@@ -34,6 +40,14 @@ struct TransactionUpgrade {
     /// Returns why transactions cannot run yet; nil once they can.
     mutating func finish(_ result: OperationResult, _ context: inout NodeContext) -> ErrorMessage? {
         isAsking = false
+        // The marker only keeps old nodes out, so its loss must not stop a cluster that has none.
+        owesMarker =
+            result.error != nil
+            && (owesMarker || context.isOutOfReach(Self.marker) && Self.unprovenMembers(context).isEmpty)
+        if owesMarker {
+            context.usesTransactions = true
+            return nil
+        }
         if case .read(nil) = result {
             let names = Self.unprovenMembers(context).joined(separator: ", ")
             return names.isEmpty

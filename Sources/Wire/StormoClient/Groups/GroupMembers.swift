@@ -84,6 +84,27 @@ struct GroupMembers: Sendable {
         return owners
     }
 
+    /// The living members, and who holds which partition. While no scan finds a quorum, the holders stand for the members: each keeps
+    /// its partitions, and they share the free ones.
+    mutating func survey(partitions: UInt32) async throws(ClientError) -> (living: [String], owners: [UInt32: String]) {
+        do throws(ClientError) { return (try await meet(), try await owners(partitions: partitions)) } catch {
+            guard error.lacksQuorum, client.mayLoseKeysInPart else { throw error }
+            let keys = (0..<partitions).map {
+                GroupRegister.key(group: group, partition: PartitionID(topic: topic, index: $0))
+            }
+            let results = await client.getEach(keys)
+            guard results.contains(where: { if case .success = $0 { true } else { false } }) else { throw error }
+            var owners: [UInt32: String] = [:]
+            for (index, result) in results.enumerated() {
+                guard let stored = try? result.get(), let register = try? GroupRegister(stored.value),
+                    register.isHeld(atMs: client.router.nowMs)
+                else { continue }
+                owners[UInt32(index)] = register.owner
+            }
+            return (Array(Set(owners.values).union([owner])), owners)
+        }
+    }
+
     /// Leaves at once instead of being missed.
     func leave() async { _ = try? await client.delete(key(of: owner)) }
 

@@ -104,8 +104,7 @@ struct GroupReader: Sendable {
         _ share: Share, _ members: inout GroupMembers, partitions: UInt32, replacesNamesakes: Bool
     ) async -> Set<String>? {
         do throws(ClientError) {
-            let living = try await members.meet()
-            let owners = try await members.owners(partitions: partitions)
+            let (living, owners) = try await members.survey(partitions: partitions)
             var replaced: Set<String> = []
             if replacesNamesakes {
                 replaced = Set(living + owners.values).filter { $0 != owner && $0.hasPrefix(name) }

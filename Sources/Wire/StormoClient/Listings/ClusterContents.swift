@@ -4,6 +4,8 @@ package import Wire
 /// All topics, queues and consumer groups. Each register is read once, and they share one survey of the primaries.
 package struct ClusterContents: Sendable {
     package private(set) var topics: Result<[TopicInfo], ClientError>
+    /// Set only if `topics` has failed.
+    package private(set) var survivingTopics: SurvivingTopics?
     /// The nodes that did not report on their partitions in time.
     package private(set) var lateNodes: Set<NodeID> = []
     /// Nil when they could not be read.
@@ -32,6 +34,7 @@ package struct ClusterContents: Sendable {
             survey = await LogSurvey(listed, client: client)
         } catch {
             topics = .failure(error)
+            if error.lacksQuorum { survivingTopics = await SurvivingTopics(from: client) }
             return
         }
         topics = .success(survey.topics)

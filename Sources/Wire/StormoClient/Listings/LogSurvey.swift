@@ -16,9 +16,10 @@ struct LogSurvey: Sendable {
     private let indices: [String: Int]
     private let engine: RouterEngine
 
+    init(_ topics: [TopicInfo], client: StormoClient) async { await self.init(topics, engine: client.router.engine) }
+
     /// Asks every replica, because the primary may have changed since the topics were read.
-    init(_ topics: [TopicInfo], client: StormoClient) async {
-        let engine = client.router.engine
+    init(_ topics: [TopicInfo], engine: RouterEngine) async {
         (self.topics, self.engine) = (topics, engine)
         indices = Dictionary(topics.enumerated().map { ($1.name, $0) }) { first, _ in first }
         var held: [NodeID: [PartitionID]] = [:]

@@ -40,8 +40,8 @@ struct TopicListing: Sendable {
     func named(_ names: [String]) async throws(ClientError) -> [TopicInfo] {
         try await pipelined(Set(names).filter(TopicInfo.isName).sorted(), inFlightMax: ListingLimits.inFlightMax) {
             name throws(ClientError) in
-            try await TopicDirectory.describe(name, at: .anyNode, client.router.engine)
-        }.flatMap(\.self)
+            try await TopicDirectory.describe(name, client.router.engine)
+        }.compactMap(\.self)
     }
 
     /// A node that describes a topic also calls on the replicas that should lead its partitions.

@@ -22,7 +22,7 @@ struct QueueDirectory: Sendable {
         let found = try await inCluster { () throws(ClientError) -> TopicInfo? in
             let first = try await client.router.topicDirectory.askedNow(definition.topic)
             if let first, first.id == definition.topicID { return first }
-            // One node may not have heard of a new topic yet, so all of them are asked.
+            // A shared question may have begun before the topic was created.
             return try await client.topic(definition.topic)
         }
         guard let found, found.id == definition.topicID else {
@@ -325,7 +325,7 @@ struct QueueDirectory: Sendable {
             guard let id = queue.definition.topicID else { continue }
             let cuts = try await inCluster { () throws(ClientError) in
                 try await client.require(.rewoundQueues)
-                return try await TopicPast.cuts(of: id, client: client)[partition]
+                return try await TopicPast.cuts(of: PartitionID(topic: id, index: partition), client: client)
             }
             guard let cuts else { continue }
             try await updateState(of: queue.name, queue.definition, partition) {

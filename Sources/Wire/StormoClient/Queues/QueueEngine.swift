@@ -431,10 +431,15 @@ actor QueueEngine {
 
     /// Reads what signals would have told. Returns whether that has succeeded.
     func catchUp(readsLogs: Bool) async -> Bool {
-        guard await verify() == nil,
-            let registers = try? await client.scanAll(prefix: QueueKey.prefix(of: name).description, keysOnly: true)
-        else { return false }
-        var signals = Signals(versions: registers.map { .init(key: $0.key, version: $0.cell.version) })
+        guard await verify() == nil else { return false }
+        let keys = queue.topic.partitions.map { queue.partition($0.index).key }
+        let states = await client.getEach(keys)
+        var signals = Signals(
+            versions: zip(keys, states).compactMap { key, state in
+                (try? state.get()).map { .init(key: key, version: $0.version) }
+            })
+        // A state without its majority does not change, and the return of a node causes another catch-up.
+        let isComplete = states.allSatisfy { if case .failure(let error) = $0 { error.lacksQuorum } else { true } }
         // The next poll makes up for a primary that does not respond.
         if readsLogs, let topic = try? await client.topic(queue.topic.name) {
             signals.ends = topic.partitions.map {
@@ -443,7 +448,7 @@ actor QueueEngine {
                     highWatermark: $0.extent?.highWatermark ?? 0)
             }
         }
-        return await observe(signals)
+        return await observe(signals) && isComplete
     }
 }
 

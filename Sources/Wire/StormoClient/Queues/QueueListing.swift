@@ -176,7 +176,30 @@ struct QueueListing: Sendable {
     /// Reads one queue, or all of them in the order of their names. More than `max` registers are an error.
     func scan(_ name: String?, max: Int = .max) async throws(QueueError) -> [Found] {
         let prefix = name.map(QueueKey.prefix(of:)) ?? QueueKey.prefix
-        return try await inCluster { () throws(ClientError) in try await all(under: prefix, max: max) }
+        return try await inCluster { () throws(ClientError) -> [Found] in
+            do throws(ClientError) { return try await all(under: prefix, max: max) } catch {
+                guard let name, error.lacksQuorum, client.mayLoseKeysInPart else { throw error }
+                return try await readByKey(name)
+            }
+        }
+    }
+
+    /// Needs only the majorities of the queue's own registers, whereas a scan needs those of all keys.
+    private func readByKey(_ name: String) async throws(ClientError) -> [Found] {
+        func read(_ keys: [QueueKey]) async throws(ClientError) -> [ScanItem] {
+            try await pipelined(keys.map(\.key), inFlightMax: ListingLimits.inFlightMax) { key throws(ClientError) in
+                try await client.cell(of: key).map { ScanItem(key: key, cell: $0) }
+            }.compactMap(\.self)
+        }
+        let stored = try await read([.definition(queue: name)])
+        guard let definition = try Self.decode(stored).first?.definition else { return [] }
+        let topic = try await client.get(TopicRegister.key(definition.topic)).flatMap { TopicRegister($0.value) }
+        let id = definition.id
+        let states = (0..<(topic?.configuration.partitions ?? 0)).map {
+            QueueKey.state(queue: name, id: id, partition: $0)
+        }
+        return try Self.decode(
+            stored + (await read(states + [.letters(queue: name, id: id), .loss(queue: name, id: id)])))
     }
 
     func all(under prefix: Key = QueueKey.prefix, max: Int = .max) async throws(ClientError) -> [Found] {

@@ -31,19 +31,21 @@ struct TopicPast: Sendable {
             restoredMs = origin.restoredMs ?? 0
             if origin.restoredMs == nil { epochs = nil }
         }
-        guard present.contains(where: { $0 > 1 }) else { return }
-        cuts = try await Self.cuts(of: topic.id, client: client)
+        cuts = known?.cuts ?? [:]
+        let changed = topic.partitions.filter {
+            $0.epoch > 1 && known?.epochs?.dropFirst(Int($0.index)).first != $0.epoch
+        }
+        let found = try await pipelined(changed, inFlightMax: QueueLimits.requestsAtOnceMax) {
+            partition throws(ClientError) in
+            try await Self.cuts(of: PartitionID(topic: topic.id, index: partition.index), client: client)
+        }
+        for (partition, read) in zip(changed, found) { cuts[partition.index] = read }
         if !cuts.isEmpty, (try? await client.require(.rewoundQueues)) == nil { (cuts, epochs) = ([:], nil) }
     }
 
-    static func cuts(of topic: TopicID, client: StormoClient) async throws(ClientError) -> [UInt32: LogCuts] {
-        var found: [UInt32: LogCuts] = [:]
-        for item in try await client.scanFirst(.max, prefix: PartitionConfiguration.keyPrefix(topic)) {
-            guard let partition = PartitionConfiguration.partition(of: item.key),
-                let cuts = PartitionConfiguration(in: item.cell)?.cuts, cuts.epoch > 0
-            else { continue }
-            found[partition.index] = cuts
-        }
-        return found
+    /// Nil for a partition without an unclean election.
+    static func cuts(of partition: PartitionID, client: StormoClient) async throws(ClientError) -> LogCuts? {
+        let cuts = PartitionConfiguration(in: try await client.cell(of: PartitionConfiguration.key(partition)))?.cuts
+        return cuts?.epoch ?? 0 > 0 ? cuts : nil
     }
 }

@@ -146,8 +146,10 @@ final class Operation: @unchecked Sendable {
         if let bulkStart, now - bulkStart < .milliseconds(Int64(BulkWrite.waitMs(timeoutMs: UInt64(timeoutMs)))) {
             deadline = now + .milliseconds(timeoutMs)
         }
-        return deadline - now < .milliseconds(timeoutMs / 2) ? lastError : nil
+        return hasHalfOfItsTime(at: now) ? nil : lastError
     }
+
+    func hasHalfOfItsTime(at now: NIODeadline) -> Bool { deadline - now >= .milliseconds(timeoutMs / 2) }
 
     /// Why it must not be sent on a link with this stamp. A write with a window is never sent without the bound on its version.
     func refusal(on link: NodeLink, stamped time: HybridTime) -> ClientError? {

@@ -18,8 +18,8 @@ enum Refusal: Equatable {
         case .overloaded:
             self = .again(.overloaded(detail))
         case .noQuorum:
-            // A write that found no quorum will not be done; whether to try again is its caller's to say.
-            self = safety == .repeatable ? .again(.noQuorum(detail)) : .final(.noQuorum(detail))
+            // A write that found no quorum will not be done. `OpenLinks.isWorthRepeating` bounds the further tries.
+            self = .again(.noQuorum(detail))
         case .outcomeUnknown:
             self = .final(.outcomeUnknown(detail))
         case .internalError:

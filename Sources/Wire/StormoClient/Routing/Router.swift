@@ -12,7 +12,6 @@ final class Router: Sendable {
     let queues = QueueEngines()
     let signals: QueueSignals
     let scheduledCounts = ScheduledCounts()
-    let detours = TransactionDetours()
     let busyKeys = Mutex(BusyKeys())
     let permits = FormatPermits()
     let executor: LoopExecutor

@@ -310,6 +310,9 @@ final class RouterEngine: @unchecked Sendable {
         let refusal = Refusal(error, of: operation.safety, from: link.name)
         if case .outcomeUnknown = refusal.error { counters.count(.outcomesUnknown) }
         if case .final(let error) = refusal { return operation.complete(.failure(error)) }
+        if error.code == .noQuorum, !open.isWorthRepeating(operation, in: ring, at: .now()) {
+            return fail(operation, refusal.error)
+        }
         operation.lastError = refusal.error
         if let target = operation.forwardedTo {
             // Only after `notReady` may another forwarder do better: any other refusal is the target's own.

@@ -517,7 +517,7 @@ final class Publisher: Sendable {
         } catch {
             // A silent primary may have a successor by now: it is asked for again. One that is busy is the primary still.
             if case .overloaded = error { throw error }
-            if error.isOutcomeUnknown || error.asksForPrimary { directory.forget(info) }
+            if error.isOutcomeUnknown || error.asksForPrimary || error.lacksQuorum { directory.forget(info) }
             throw error
         }
     }

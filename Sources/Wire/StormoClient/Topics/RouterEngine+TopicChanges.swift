@@ -7,11 +7,11 @@ extension RouterEngine {
     /// otherwise undo what the caller has done since.
     func change(topic name: String, by request: Message) async throws(ClientError) -> Message {
         let since = clock.now()
-        let settledAt = ContinuousClock.now + .milliseconds(configuration.writeLifetimeMs)
         do throws(ClientError) { return try await sendToNodeWithQuorum(request) } catch {
             guard error.isOutcomeUnknown else { throw error }
             let doubt = error
-            guard (try? await Task.sleep(until: settledAt)) != nil,
+            // The request may have been sent last just before it failed.
+            guard (try? await Task.sleep(for: .milliseconds(configuration.writeLifetimeMs))) != nil,
                 await mayRepeat(request, of: name, since: since)
             else { throw doubt }
             do throws(ClientError) { return try await sendToNodeWithQuorum(request) } catch {

@@ -21,6 +21,8 @@ final class TopicDirectory: Sendable {
         var asking: [String: Task<Result<TopicInfo?, ClientError>, Never>] = [:]
     }
 
+    private static let describersMax = 3
+
     private let engine: RouterEngine
     private let state = Mutex(State())
 
@@ -112,30 +114,16 @@ final class TopicDirectory: Sendable {
             throw .refused(.invalid, "a topic has a name of 1 to \(WireLimits.nameBytesMax) bytes")
         }
         if let configuration { return await led(try await create(name, configuration)) }
-        let askedAt = NIODeadline.now()
-        guard let topic = try await topics(named: name).first(where: { $0.name == name }) else { return nil }
-        keep(topic, askedAt: askedAt)
-        return topic
+        return try await survey(name)?.topic
     }
 
-    /// The topic of a name, if it exists: what every node says, put together.
-    func topics(named name: String) async throws(ClientError) -> [TopicInfo] {
-        // Nodes beside the ring too: one that was removed leads its partitions until they have moved.
-        let members = engine.cluster.withLock { $0?.dataNodes } ?? []
-        let engine = engine
-        // A node that hangs costs one attempt: the extents of its partitions are then not known.
-        let answers = await withTaskGroup(of: [TopicInfo]?.self) { group in
-            for member in members {
-                group.addTask { try? await Self.describe(name, at: .primary(member), engine) }
-            }
-            var answers: [[TopicInfo]] = []
-            for await topics in group { if let topics { answers.append(topics) } }
-            return answers
-        }
-        guard !answers.isEmpty else { return try await Self.describe(name, at: .anyNode, engine) }
-        var merged: [String: TopicInfo] = [:]
-        for topic in answers.joined() { Self.merge(topic, into: &merged[topic.name]) }
-        return merged.values.sorted { $0.name < $1.name }
+    /// A topic as it is now, with the nodes that did not report on their partitions in time; nil if it does not exist.
+    func survey(_ name: String) async throws(ClientError) -> (topic: TopicInfo, lateNodes: Set<NodeID>)? {
+        let askedAt = NIODeadline.now()
+        guard let described = try await Self.describe(name, engine) else { return nil }
+        let survey = await LogSurvey([described], engine: engine)
+        keep(survey.topics[0], askedAt: askedAt)
+        return (survey.topics[0], survey.lateNodes)
     }
 
     /// Deletes a topic; nothing when it does not exist.
@@ -175,12 +163,9 @@ final class TopicDirectory: Sendable {
     func led(_ topic: TopicInfo) async -> TopicInfo {
         var topic = topic
         let deadline = NIODeadline.now() + .milliseconds(ClientLimits.primariesWaitMs)
-        while topic.partitions.contains(where: { $0.extent == nil }), NIODeadline.now() < deadline {
+        while topic.partitions.contains(where: { $0.extent == nil && !$0.isUnreadable }), NIODeadline.now() < deadline {
             do { try await Task.sleep(for: .milliseconds(ClientLimits.topicNewsMs)) } catch { return topic }
-            let askedAt = NIODeadline.now()
-            guard let found = try? await topics(named: topic.name).first(where: { $0.id == topic.id }) else { continue }
-            topic = found
-            keep(topic, askedAt: askedAt)
+            if let found = try? await survey(topic.name)?.topic, found.id == topic.id { topic = found }
         }
         return topic
     }
@@ -191,7 +176,7 @@ final class TopicDirectory: Sendable {
         let result: Result<TopicInfo?, ClientError>
         let askedAt = NIODeadline.now()
         do throws(ClientError) {
-            var found = try await Self.describe(name, at: .anyNode, engine).first { $0.name == name }
+            var found = try await Self.describe(name, engine)
             if let found {
                 keep(found, askedAt: askedAt)
             } else {
@@ -231,39 +216,29 @@ final class TopicDirectory: Sendable {
         }
     }
 
-    /// One node's description of a topic; empty when the topic does not exist.
-    static func describe(_ name: String, at route: Route, _ engine: RouterEngine) async throws(ClientError)
-        -> [TopicInfo]
-    {
+    /// A topic's registers; nil when it does not exist. A partition that one node cannot read may be within the reach of another.
+    static func describe(_ name: String, _ engine: RouterEngine) async throws(ClientError) -> TopicInfo? {
+        guard var topic = try await askOneNode(about: name, engine) else { return nil }
+        for _ in 1..<describersMax where topic.partitions.contains(where: \.isUnreadable) {
+            guard let other = try? await askOneNode(about: name, engine), other.id == topic.id else { break }
+            for (index, partition) in zip(topic.partitions.indices, other.partitions) where !partition.isUnreadable {
+                topic.partitions[index] = partition
+            }
+        }
+        return topic
+    }
+
+    private static func askOneNode(about name: String, _ engine: RouterEngine) async throws(ClientError) -> TopicInfo? {
         do throws(ClientError) {
             guard
                 case .topics(let answer) = try await engine.send(
-                    .describeTopics(DescribeTopics(name: name)), to: route, safety: .repeatable)
+                    .describeTopics(DescribeTopics(name: name)), to: .anyNode, safety: .repeatable)
             else { throw Router.unexpectedAnswer }
-            return answer.topics
+            return answer.topics.first { $0.name == name }
         } catch {
-            if case .refused(.unknownTopic, _) = error { return [] }
+            if case .refused(.unknownTopic, _) = error { return nil }
             throw error
         }
-    }
-
-    /// Takes the description of the highest epoch for each partition, and among equals that of its primary, which alone
-    /// knows the extent.
-    private static func merge(_ topic: TopicInfo, into known: inout TopicInfo?) {
-        guard var info = known, info.id >= topic.id else {
-            known = topic
-            return
-        }
-        guard info.id == topic.id else { return }
-        func rank(_ partition: PartitionInfo) -> (LogEpoch, Int) { (partition.epoch, partition.extent == nil ? 0 : 1) }
-        for (index, partition) in topic.partitions.enumerated() {
-            if index >= info.partitions.count {
-                info.partitions.append(partition)
-            } else if rank(partition) > rank(info.partitions[index]) {
-                info.partitions[index] = partition
-            }
-        }
-        known = info
     }
 }
 

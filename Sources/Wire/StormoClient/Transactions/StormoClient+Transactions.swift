@@ -132,18 +132,12 @@ extension StormoClient {
 
     func sendOnce(_ request: Transact) async throws(ClientError) -> Transacted {
         let key = router.busyKeys.withLock { $0.routingKey(of: request) }
-        let takesDetour = router.detours.includes(anyOf: request.batches, nowMs: SystemClock.monotonicMs)
-        do throws(ClientError) {
-            // As `repeatable`, a node that waits for a held key would be taken for hung, and a second one be asked.
-            let response = try await router.engine.send(
-                .transact(request), to: takesDetour ? .anyNode : key.map(Route.key) ?? .anyNode, safety: .once,
-                timeoutMs: configuration.operationTimeoutMs + ClientLimits.transactionMarginMs)
-            guard case .transacted(let outcome) = response else { throw Router.unexpectedAnswer }
-            return outcome
-        } catch {
-            if case .noQuorum = error { router.detours.begin(for: request.batches, nowMs: SystemClock.monotonicMs) }
-            throw error
-        }
+        // As `repeatable`, a node that waits for a held key would be taken for hung, and a second one be asked.
+        let response = try await router.engine.send(
+            .transact(request), to: key.map(Route.key) ?? .anyNode, safety: .once,
+            timeoutMs: configuration.operationTimeoutMs + ClientLimits.transactionMarginMs)
+        guard case .transacted(let outcome) = response else { throw Router.unexpectedAnswer }
+        return outcome
     }
 
     private func resolve(_ acks: [Transaction.Ack]) async throws(TransactionError) -> [Transact.Ack] {

@@ -95,6 +95,7 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
     case batchQuery = 85
     case batchCopies = 86
     case spaceReport = 87
+    case linkReport = 89
 
     // Ring and membership.
     case bootstrapRequest = 96
@@ -130,6 +131,7 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
     // Listings.
     case extentsRequest = 121
     case extents = 122
+    case topicCopiesRequest = 123
 
     // Time and dates.
     case timeRequest = 126
@@ -167,8 +169,8 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
             .eventsRequest, .historyRequest, .countRequest, .traceRequest:
             64
         case .hello, .challenge, .proof, .welcome, .error, .scanPin, .watchRequest, .hold, .electPrimary,
-            .subscribe, .deleteIncarnation, .changeRing, .forgetMember, .rangeRequest, .treeRequest, .marks,
-            .timeReading, .tapRequest:
+            .subscribe, .deleteIncarnation, .linkReport, .changeRing, .forgetMember, .rangeRequest,
+            .treeRequest, .marks, .topicCopiesRequest, .timeReading, .tapRequest:
             4_096
         case .gossip:
             1_048_576
@@ -192,9 +194,9 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
         // generated: partners
         case .hold, .release, .publishTagged, .prepare, .accept, .replicaRead, .replicaScan, .liveScan,
             .subscribe, .changedKeys, .append, .appended, .reconfigured, .logQuery, .logState, .batchQuery,
-            .batchCopies, .spaceReport, .bootstrapRequest, .bootstrapVote, .ringRequest, .ringState,
-            .rangesTransferred, .diskProbe, .diskProbed, .diskReport, .rangeRequest, .treeRequest, .collect,
-            .marks:
+            .batchCopies, .spaceReport, .linkReport, .bootstrapRequest, .bootstrapVote, .ringRequest,
+            .ringState, .rangesTransferred, .diskProbe, .diskProbed, .diskReport, .rangeRequest, .treeRequest,
+            .collect, .marks:
             true
         default: false
         // end of generated

@@ -143,6 +143,15 @@ package struct PartitionConfiguration: Hashable, Sendable {
     package var order: [NodeID] { wanted + replicas.filter { !wanted.contains($0) } }
 }
 
+extension PartitionInfo {
+    /// Stands for a partition whose register has no quorum.
+    package static func unreadable(index: UInt32) -> PartitionInfo {
+        PartitionInfo(index: index, epoch: 0, primary: .none, replicas: [], inSync: [], extent: nil)
+    }
+
+    package var isUnreadable: Bool { replicas.isEmpty && primary == .none }
+}
+
 extension ByteReader {
     fileprivate mutating func nodes(_ field: StaticString) throws(WireError) -> [NodeID] {
         try list(field, max: WireLimits.ringMembersMax, minBytes: 8) { reader throws(WireError) in

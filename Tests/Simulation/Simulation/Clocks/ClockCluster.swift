@@ -38,6 +38,9 @@ final class ClockCluster {
         hosts = (1...count).map { Host(monotonicMs: UInt64($0) * 1_000_000) }
         network = Dice(seed: seed, 1)
         limits.clockLeapWaitMs = 30_000
+        // A few nodes then take turns at polling, as many do by default.
+        var dice = Dice(seed: seed, 2)
+        if dice.chance(0.5) { limits.clockPollsMax = dice.pick(1...2) }
     }
 
     /// Starts nodes, or kills and starts them.
@@ -139,7 +142,7 @@ final class ClockCluster {
         let nowMs = hosts[index].monotonicMs
         if nowMs >= hosts[index].nextPollMs {
             hosts[index].nextPollMs = nowMs + clock.pollIntervalMs
-            for other in hosts.indices where other != index {
+            for other in clock.choosePeersToPoll(among: hosts.indices.filter { $0 != index }.map(id)).map(\.index) {
                 guard let reading = hosts[other].clock?.reading(at: clocks(of: other)) else { continue }
                 clock.record(reading, of: id(other), sentMs: nowMs - delayMs(), receivedMs: nowMs + delayMs())
             }

@@ -21,6 +21,7 @@ struct RunCommand: AsyncParsableCommand {
     @Flag(help: "Clients repeat requests with idempotency keys through gateways that fail.") var claims = false
     @Flag(help: "A queue and its topic go through restores, unclean elections and late retries.") var recoveries = false
     @Flag(help: "The ring grows and shrinks, and a topic is altered.") var shapes = false
+    @Flag(help: "Five to twelve nodes lose some nodes or links.") var outages = false
     @Flag(help: "Scripts let a cluster age, slow its disks and move its promises.") var drills = false
     @OptionGroup var reduction: ReductionOptions
     @Option(help: "Scenarios at a time.") var jobs = Processors.count
@@ -52,6 +53,7 @@ struct RunCommand: AsyncParsableCommand {
         if claims { return .claims }
         if recoveries { return .recoveries }
         if shapes { return .shapes }
+        if outages { return .outages }
         if drills { return .drills }
         if timers { return .timers }
         return logs ? .logs : groups ? .groups : queues ? .queues : transactions ? .transactions : .registers

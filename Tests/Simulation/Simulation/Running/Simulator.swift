@@ -82,6 +82,7 @@ package final class Simulator: ClusterObserver, ClusterDriver {
         if scenario.limits.partitions.turnsMax == 1, scenario.seed % 3 != 0 { features.insert(.fourthRelease) }
         if features.contains(.fourthRelease) || scenario.slowerDisk != nil { features.insert(.sixthRelease) }
         if scenario.limits.partitions.emptiedBatchAgeMs < 1_000 { features.insert(.sixthRelease) }
+        if features.contains(.sixthRelease) { features.insert(.seventhRelease) }
         if !features.isEmpty { cluster.features = features.union(.rollback) }
         cluster.tracesDetails = true
         cluster.batchesFrames = scenario.batchesFrames
@@ -97,6 +98,7 @@ package final class Simulator: ClusterObserver, ClusterDriver {
             case .retries: RetryRun(seed: seed, isTracing: isTracing).run()
             case .claims: RetryRun(seed: seed, isTracing: isTracing).runClaims()
             case .shapes: ShapeRun(seed: seed, isTracing: isTracing).run()
+            case .outages: OutageRun(seed: seed).run(isTracing: isTracing)
             case .recoveries: RecoveryRun(seed: seed, isTracing: isTracing).run()
             case .timers: TimerRun(seed: seed, isTracing: isTracing).run()
             case .drills: ClusterDrill(seed: seed).run()

@@ -12,11 +12,12 @@ package enum Mutant: CaseIterable, Sendable {
     case retry(RetryMutation)
     case recovery(RecoveryMutation)
     case claim(ClaimMutation)
+    case link(LinkMutation)
 
     package static let allCases: [Mutant] =
         Mutation.allCases.map(node) + QueueMutation.allCases.map(queue) + TransactionMutation.allCases.map(transaction)
         + TimerMutation.allCases.map(timer) + RetryMutation.allCases.map(retry)
-        + RecoveryMutation.allCases.map(recovery) + ClaimMutation.allCases.map(claim)
+        + RecoveryMutation.allCases.map(recovery) + ClaimMutation.allCases.map(claim) + LinkMutation.allCases.map(link)
 
     package var name: String {
         switch self {
@@ -26,6 +27,7 @@ package enum Mutant: CaseIterable, Sendable {
         case .timer(let mutation): mutation.rawValue
         case .retry(let mutation): mutation.rawValue
         case .recovery(let mutation): mutation.rawValue
+        case .link(let mutation): mutation.rawValue
         case .claim(let mutation): mutation.rawValue
         }
     }

@@ -27,6 +27,8 @@ package enum Workload: CaseIterable, Sendable {
     case recoveries
     /// Resized rings and altered topics. `ShapeRun` takes only the seed from the scenario.
     case shapes
+    /// Stopped nodes and cut links among many nodes. `OutageRun` takes only the seed from the scenario.
+    case outages
     /// Scripts of ageing, unequal disks and moving promises. `ClusterDrill` takes only the seed from the scenario.
     case drills
 
@@ -38,6 +40,7 @@ package enum Workload: CaseIterable, Sendable {
         case .queue: self = .queues
         case .transaction: self = .transactions
         case .retry: self = .retries
+        case .link: self = .outages
         case .claim: self = .claims
         case .recovery(.minimumNeverRises), .recovery(.minimumNeverFalls), .recovery(.minimumRisesBeforeCopy),
             .recovery(.alterationUnannounced):

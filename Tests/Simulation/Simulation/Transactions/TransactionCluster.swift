@@ -7,8 +7,10 @@ package final class TransactionCluster {
     package private(set) var partition = PartitionID(topic: TopicID(0), index: 0)
     private var lastClient = 0
 
-    package init(nodes: Int = 3, members: Int? = nil, seed: UInt64 = 1, limits: CoreLimits = CoreLimits()) {
-        cluster = VirtualCluster(count: nodes, initialMembers: members, seed: seed, limits: limits)
+    package init(
+        nodes: Int = 3, members: Int? = nil, seed: UInt64 = 1, limits: CoreLimits = CoreLimits(), zones: Int = 1
+    ) {
+        cluster = VirtualCluster(count: nodes, initialMembers: members, seed: seed, limits: limits, zones: zones)
         InvariantMonitor.current?.watch(cluster)
         cluster.features = [.rollback, .transactions]
         cluster.run(forMs: 5_000) { cluster.virtualNodes.allSatisfy { $0.node?.ring != nil } }

@@ -64,3 +64,22 @@ public struct ServedLog: Hashable, Sendable {
         extent = try LogExtent(from: &reader)
     }
 }
+
+/// Asks for a page of the node's own copies of the topics' registers, without values and with tombstones. It
+/// serves to name topics while a scan finds no quorum. Needs the feature `seventhRelease`.
+public struct TopicCopiesRequest: Hashable, Sendable {
+    /// The `resume_after` of the previous page; empty at first.
+    public var after: [UInt8]
+
+    public init(after: [UInt8]) {
+        self.after = after
+    }
+
+    func encode(into writer: inout ByteWriter) {
+        writer.keyPrefix(after)
+    }
+
+    init(from reader: inout ByteReader) throws(WireError) {
+        after = try reader.keyPrefix("after")
+    }
+}

@@ -307,3 +307,24 @@ public struct SpaceReport: Hashable, Sendable {
         outcomePercent = try reader.integer("outcome percent")
     }
 }
+
+/// One-way, once a second while the sender has no connection to a living node, and when that changes: its peers
+/// then choose primaries that reach enough replicas. Needs the feature `seventhRelease`.
+public struct LinkReport: Hashable, Sendable {
+    /// The living nodes that the sender has no connection to.
+    public var unreached: [NodeID]
+
+    public init(unreached: [NodeID]) {
+        self.unreached = unreached
+    }
+
+    func encode(into writer: inout ByteWriter) {
+        writer.list(unreached) { $0.integer($1.rawValue) }
+    }
+
+    init(from reader: inout ByteReader) throws(WireError) {
+        unreached = try reader.list("unreached", max: 128, minBytes: 8) { reader throws(WireError) in
+            NodeID(try reader.integer("unreached"))
+        }
+    }
+}

@@ -158,6 +158,9 @@ public enum Message: Hashable, Sendable {
     /// One-way, repeated while the sender is short of disk space: its peers then refuse the writes that would need
     /// it.
     indirect case spaceReport(SpaceReport)
+    /// One-way, once a second while the sender has no connection to a living node, and when that changes: its peers
+    /// then choose primaries that reach enough replicas.
+    indirect case linkReport(LinkReport)
     /// Proposes the first ring.
     indirect case bootstrapRequest(BootstrapRequest)
     /// An initial member's durable vote.
@@ -214,6 +217,8 @@ public enum Message: Hashable, Sendable {
     indirect case extentsRequest(ExtentsRequest)
     /// The requested partitions that the node serves.
     indirect case extents(Extents)
+    /// Asks for a page of the node's own copies of the topics' registers, without values and with tombstones.
+    indirect case topicCopiesRequest(TopicCopiesRequest)
     /// Replaces `clockRequest`.
     case timeRequest
     /// A node's clocks, with a time of day that may lie before or after the cluster's time.
@@ -329,6 +334,7 @@ public enum Message: Hashable, Sendable {
         case .batchQuery: .batchQuery
         case .batchCopies: .batchCopies
         case .spaceReport: .spaceReport
+        case .linkReport: .linkReport
         case .bootstrapRequest: .bootstrapRequest
         case .bootstrapVote: .bootstrapVote
         case .gossip: .gossip
@@ -356,6 +362,7 @@ public enum Message: Hashable, Sendable {
         case .marks: .marks
         case .extentsRequest: .extentsRequest
         case .extents: .extents
+        case .topicCopiesRequest: .topicCopiesRequest
         case .timeRequest: .timeRequest
         case .timeReading: .timeReading
         case .ping: .ping
@@ -454,6 +461,7 @@ public enum Message: Hashable, Sendable {
         case .batchQuery(let body): body.encode(into: &writer)
         case .batchCopies(let body): body.encode(into: &writer)
         case .spaceReport(let body): body.encode(into: &writer)
+        case .linkReport(let body): body.encode(into: &writer)
         case .bootstrapRequest(let body): body.encode(into: &writer)
         case .bootstrapVote(let body): body.encode(into: &writer)
         case .gossip(let bytes): writer.raw(bytes)
@@ -481,6 +489,7 @@ public enum Message: Hashable, Sendable {
         case .marks(let body): body.encode(into: &writer)
         case .extentsRequest(let body): body.encode(into: &writer)
         case .extents(let body): body.encode(into: &writer)
+        case .topicCopiesRequest(let body): body.encode(into: &writer)
         case .timeRequest: break
         case .timeReading(let body): body.encode(into: &writer)
         case .ping: break
@@ -579,6 +588,7 @@ public enum Message: Hashable, Sendable {
         case .batchQuery: self = .batchQuery(try BatchQuery(from: &reader))
         case .batchCopies: self = .batchCopies(try BatchCopies(from: &reader))
         case .spaceReport: self = .spaceReport(try SpaceReport(from: &reader))
+        case .linkReport: self = .linkReport(try LinkReport(from: &reader))
         case .bootstrapRequest: self = .bootstrapRequest(try BootstrapRequest(from: &reader))
         case .bootstrapVote: self = .bootstrapVote(try BootstrapVote(from: &reader))
         case .gossip: self = .gossip(reader.rest())
@@ -606,6 +616,7 @@ public enum Message: Hashable, Sendable {
         case .marks: self = .marks(try Marks(from: &reader))
         case .extentsRequest: self = .extentsRequest(try ExtentsRequest(from: &reader))
         case .extents: self = .extents(try Extents(from: &reader))
+        case .topicCopiesRequest: self = .topicCopiesRequest(try TopicCopiesRequest(from: &reader))
         case .timeRequest: self = .timeRequest
         case .timeReading: self = .timeReading(try TimeReading(from: &reader))
         case .ping: self = .ping

@@ -1,0 +1,184 @@
+import NodeCore
+import Wire
+
+/// Five to twelve nodes lose some nodes or links. A request must succeed within five seconds if the majorities of its data reach
+/// each other, and elections and in-sync sets must then come to rest.
+final class OutageRun {
+    /// A client's call. It tries the nodes in turn, as `StormoClient` and the packages do together.
+    private struct Call {
+        let name: String
+        let message: Message
+        /// The topic that says where the message goes; nil if any of `nodes` takes it.
+        let partition: (topic: String, index: Int)?
+        let nodes: [Int]
+        var turn = 0
+        var request: Int?
+        var lastResponse: Message?
+    }
+
+    /// How long a connection outlives its link.
+    private static let connectionMs: UInt64 = 2_000
+    private static let deadlineMs: UInt64 = 5_000
+
+    private var dice: Dice
+    private let scene: TransactionCluster
+    private let outage: Outage
+    private var topics: [TopicInfo] = []
+    private var cluster: VirtualCluster { scene.cluster }
+
+    init(seed: UInt64) {
+        dice = Dice(seed: seed, 0)
+        var limits = CoreLimits()
+        (limits.virtualNodes, limits.partitions.preferredPrimaryMs) = (4, 3_000)
+        limits.topics.balanceIntervalMs = 0
+        let count = dice.pick(5...12)
+        scene = TransactionCluster(nodes: count, seed: seed, limits: limits, zones: dice.chance(0.3) ? 3 : 1)
+        outage = Outage(nodes: count, &dice)
+        scene.cluster.features = .known
+        scene.cluster.skipsIdleTicks = true
+    }
+
+    func run(isTracing: Bool) -> RunResult {
+        let failure = play(isTracing: isTracing)
+        let shape =
+            "of \(cluster.virtualNodes.count) nodes, \(outage.stopped.map { $0 + 1 }) stop and "
+            + "\(outage.cuts.map { "\($0 + 1)-\($1 + 1)" }.joined(separator: " ")) are cut"
+        return RunResult(
+            failures: failure.map { [Failure(check: $0.check, detail: "\($0.detail); \(shape)")] } ?? [],
+            digest: cluster.answersDigest, trace: cluster.trace)
+    }
+
+    private func play(isTracing: Bool) -> Failure? {
+        for number in 0..<5 {
+            let settings = TopicConfiguration(
+                partitions: UInt32(dice.pick(1...3)), replicationFactor: dice.chance(0.2) ? 5 : 3)
+            guard
+                case .topics(let made)? = scene.ask(
+                    .createTopic(CreateTopic(name: "t\(number)", configuration: settings)))
+            else { return Failure(check: "liveness", detail: "a healthy cluster creates no topic") }
+            topics += made.topics
+        }
+        // Without a transaction before the outage, none has written the marker that enables them.
+        if let failure = complete(calls(hasTransactions: dice.chance(0.5)) { _ in true }, withinMs: Self.deadlineMs) {
+            return failure
+        }
+        cluster.run(forMs: dice.pick(0...2_500))
+        (cluster.isTracing, cluster.tracesDetails) = (isTracing, isTracing)
+        beginOutage()
+        if let failure = complete(calls(where: outage.spares), withinMs: Self.deadlineMs - Self.connectionMs) {
+            return failure
+        }
+        cluster.run(forMs: 3 * cluster.limits.partitions.resignPauseMs)
+        let settled = changes
+        cluster.run(forMs: 2 * cluster.limits.partitions.resignPauseMs)
+        guard changes == settled else {
+            return Failure(
+                check: "rest", detail: "\(changes - settled) elections and changes of sets follow the outage")
+        }
+        return complete(calls(where: outage.spares), withinMs: cluster.limits.operationTimeoutMs / 2)
+    }
+
+    private var running: [Int] { cluster.virtualNodes.indices.filter { cluster.virtualNodes[$0].isUp } }
+
+    private var changes: UInt64 {
+        cluster.nodes.compactMap { $0?.counters }.reduce(0) { $0 + $1[.electionsWon] + $1[.inSyncChanges] }
+    }
+
+    private func beginOutage() {
+        for node in outage.stopped { cluster.crash(node) }
+        for (a, b) in outage.cuts {
+            cluster.cut(a, b)
+            cluster.cut(b, a)
+        }
+        cluster.run(forMs: Self.connectionMs / 2)
+        for listener in running {
+            for node in cluster.virtualNodes.indices where !outage.connects(listener, node) {
+                cluster.announce(node, .dead, to: listener)
+            }
+        }
+        cluster.run(forMs: Self.connectionMs / 2)
+        for (a, b) in outage.cuts { cluster.disconnect(a, b) }
+    }
+
+    /// A put, a publish and a transaction for each partition, as far as the replica sets of their data pass a test.
+    private func calls(hasTransactions: Bool = true, where isUsable: ([[NodeID]]) -> Bool) -> [Call] {
+        guard let ring = cluster.newestRing,
+            let batch = try? RecordBatch(records: [Record(key: nil, value: [1], timestampMs: 1)])
+        else { return [] }
+        func replicas(_ key: Key) -> [NodeID] { ring.replicas(of: key.token) }
+        var calls: [Call] = []
+        for topic in topics {
+            for partition in topic.partitions {
+                let (id, label) = (
+                    PartitionID(topic: topic.id, index: partition.index), "\(topic.name)/\(partition.index)"
+                )
+                let keys = (0..<3).map { _ in Key("k\(dice.number())") }
+                let log = [
+                    replicas(TopicRegister.key(topic.name)), replicas(PartitionConfiguration.key(id)),
+                    partition.replicas,
+                ]
+                if isUsable([replicas(keys[0])]) {
+                    let nodes = replicas(keys[0]).map(\.index).filter(running.contains)
+                    calls.append(Call(name: "a put", message: .put(1, to: keys[0]), partition: nil, nodes: nodes))
+                }
+                if isUsable(log) {
+                    let message = Message.produce(Produce(partition: id, batch: batch))
+                    let place = (topic.name, Int(partition.index))
+                    calls.append(
+                        Call(name: "a publish to \(label)", message: message, partition: place, nodes: running))
+                }
+                let barrier = Key(TransactionSlot.keyPrefix + Array("deferred/\(id)".utf8))
+                guard hasTransactions, isUsable(log + (keys[1...] + [barrier]).map(replicas)) else { continue }
+                var request = scene.increment(Array(keys[1...]))
+                request.batches = [.init(partition: id, batch: batch)]
+                let first = replicas(keys[1]).map(\.index)
+                let nodes = (first + running.filter { !first.contains($0) }).filter(running.contains)
+                calls.append(
+                    Call(name: "a transaction on \(label)", message: .transact(request), partition: nil, nodes: nodes))
+            }
+        }
+        return calls
+    }
+
+    /// Runs the calls side by side.
+    private func complete(_ wanted: [Call], withinMs limitMs: UInt64) -> Failure? {
+        let endMs = cluster.nowMs + limitMs
+        var calls = wanted
+        var (responses, seen) = ([Int: Message](), cluster.answers.count)
+        while let first = calls.first {
+            guard cluster.nowMs < endMs else {
+                return Failure(
+                    check: "outage", detail: "\(first.name) fails: \(String(describing: first.lastResponse))")
+            }
+            for answer in cluster.answers[seen...] { responses[answer.client] = answer.message }
+            seen = cluster.answers.count
+            calls = calls.compactMap { call in
+                guard let request = call.request else { return advance(call, after: nil) }
+                guard let response = responses[request] else { return call }
+                return advance(call, after: response)
+            }
+            cluster.run(forMs: 10)
+        }
+        return nil
+    }
+
+    /// Sends a call's next request; nil once it has succeeded.
+    private func advance(_ call: Call, after response: Message?) -> Call? {
+        var call = call
+        switch (response, call.partition) {
+        case (.writeAnswer?, _), (.produced?, _), (.transacted?, _): return nil
+        case (.topics(let described)?, let (_, index)?):
+            if let primary = described.topics.first?.partitions[index].primary, primary != .none,
+                running.contains(primary.index)
+            {
+                call.request = scene.send(call.message, to: primary.index)
+                return call
+            }
+        default: call.lastResponse = response
+        }
+        let message = call.partition.map { Message.describeTopics(DescribeTopics(name: $0.topic)) } ?? call.message
+        call.request = scene.send(message, to: call.nodes[call.turn % call.nodes.count])
+        call.turn += 1
+        return call
+    }
+}
