@@ -308,7 +308,7 @@ let package = Package(
             "Simulation/SimulationTests", ["Simulation", "NodeCore", "Membership", "Wire", "RealData"],
             resources: [.copy("Fixtures")]),
         tests("Node/NodeStorageTests", ["NodeStorage", "NodeCore", "Wire", "CSQLite"]),
-        tests("Node/NodeShellTests", ["NodeShell", "NodeCore", "Membership", "Wire"]),
+        tests("Node/NodeShellTests", ["NodeShell", "NodeCore", "Membership", "Wire", nioCore]),
         // Only a target of tests may look into the gateway in every build.
         tests("Support/GatewayTestKit", ofGatewayTests),
         tests(

@@ -4,6 +4,7 @@
 # Every other setting has a default: man stormo-node.
 
 # 1. The initial nodes of the cluster, the same list on every host. A cluster of one host lists only its own address.
+#    Write one entry for each node. A DNS name with the addresses of several hosts founds no cluster.
 seeds:
   - 192.0.2.11:7400
   - 192.0.2.12:7400
@@ -23,7 +24,7 @@ node:
   name: n1
   # 5. This host's address, as the others reach it and as it stands among the seeds.
   advertise: 192.0.2.11:7400
-  # 6. The number of seeds: 1 for a cluster of one host.
+  # 6. The number of initial nodes, each of which has its own entry in step 1: 1 for a cluster of one host.
   bootstrap-expect: 3
   listen: 0.0.0.0:7400
   # Another directory must exist, belong to the user stormo, and be opened to each unit under [Service]:

@@ -78,6 +78,12 @@ extension Swim {
         return Set(isListed ? others + [local.id] : others).sorted()
     }
 
+    /// The configured seeds that lead to the local node: its own address, and those at which it has answered itself.
+    package var ownSeeds: [String] {
+        let dialled = contacts.filter { $0.isSeed && member(at: $0) == local.id }.map(\.address)
+        return isListed ? [local.address] + dialled : dialled
+    }
+
     /// Remembers who stands behind a contact, from the answer to the pull that was sent there.
     mutating func contactAnswered(sequence: UInt32, by id: NodeID) {
         guard sequence != 0, let index = contacts.firstIndex(where: { $0.sequence == sequence }) else { return }

@@ -48,6 +48,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
     private(set) var bulk: [NodeID: Connection] = [:]
     /// Who answers at the seeds, as the core knows it; of no interest any more once there is a ring.
     private var seedMembers: [NodeID]?
+    private var seedCheck = OwnSeedCheck()
     private var hasRing = false
     private var handshakes: HandshakeFailures
     private var spareOutputs: [NodeOutput] = []
@@ -100,6 +101,10 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
         observer.note(.info, "\(transport.identity.name) has started")
         hasRing = core.ring != nil
         if let ignored = core.ring?.ignoredZone(of: transport.identity) { observer.note(.warning, ignored) }
+        // A node never dials its advertised address. The lookup runs during the search for an existing ring, before any vote.
+        if !hasRing, let seed = swim.ownSeeds.first, let own = HostPort(parsing: seed) {
+            transport.resolver.prefetch(own)
+        }
         noteSeeds()
         core.handle(.member(MemberInfo(identity: transport.identity, state: .alive)), at: updateTime())
         tick()
@@ -110,6 +115,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
             initialDelay: BootstrapWait.silence, delay: BootstrapWait.pause
         ) { [self] task in
             guard !isStopped, core.ring == nil else { return task.cancel() }
+            if let text = seedCheck.refusal { return observer.note(.error, "\(transport.identity.name) \(text)") }
             let wait = BootstrapWait(transport.identity, expected: core.limits.bootstrapExpect, swim) {
                 self.links.controlFailure(at: $0)
             }
@@ -162,7 +168,9 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
     /// Lets the core know who may found the first ring.
     private func noteSeeds() {
         guard !hasRing else { return }
-        let found = swim.seedMembers
+        let resolver = transport.resolver
+        seedCheck.review(swim.ownSeeds, resolve: { resolver.lastAddresses(of: $0) }, isOfThisHost: { $0.isOfThisHost })
+        let found = swim.seedMembers.filter { $0 != transport.identity.id || seedCheck.refusal == nil }
         guard found != seedMembers else { return }
         seedMembers = found
         handle(.seeds(found))

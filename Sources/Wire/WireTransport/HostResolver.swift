@@ -74,8 +74,14 @@ package final class HostResolver: Sendable {
 
     func unsubscribe(_ ticket: UInt64, from host: String) { state.withLock { $0.running[host]?[ticket] = nil } }
 
+    /// Starts a lookup without waiting for it. Its result appears in `lastAddresses`. An IP address is not looked up.
+    package func prefetch(_ target: HostPort) {
+        guard (try? SocketAddress(ipAddress: target.host, port: target.port)) == nil else { return }
+        _ = subscribe(to: target.host) { _ in }
+    }
+
     /// The addresses of the last lookup that DNS answered; empty when there was none, or the name has since become unknown.
-    func lastAddresses(of target: HostPort) -> [SocketAddress] {
+    package func lastAddresses(of target: HostPort) -> [SocketAddress] {
         state.withLock { $0.histories[target.host]?.addresses ?? [] }.withPort(target.port)
     }
 

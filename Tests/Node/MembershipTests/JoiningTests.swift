@@ -21,6 +21,16 @@ import Wire
         #expect(network.nodes[0].swim.seedMembers == [NodeID(1)])
     }
 
+    @Test func aNodeKnowsWhichSeedsLeadToItself() {
+        let network = VirtualNetwork(seed: 5)
+        network.aliases = [(alias: "self.example:7000", address: "n2:7000")]
+        let seeds = ["n1:7000", "self.example:7000"]
+        for number in 1...3 { _ = network.add(VirtualNetwork.identity(number), seeds: seeds) }
+        network.run(forMs: 5_000)
+        let found: [[String]] = network.nodes.map { $0.swim.ownSeeds }
+        #expect(found == [["n1:7000"], ["self.example:7000"], []])
+    }
+
     @Test func aSeedThatComesLateIsFound() {
         let network = VirtualNetwork(seed: 2)
         _ = network.add(VirtualNetwork.identity(2), seeds: ["n1:7000"])

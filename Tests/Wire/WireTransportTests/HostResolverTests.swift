@@ -86,6 +86,17 @@ private final class ScriptedDNS: Sendable {
         await listener.close()
     }
 
+    @Test func aPrefetchedNameHasItsAddressesWithoutAConnection() async {
+        defer { dns.end() }
+        let resolver = dns.makeResolver()
+        let name = HostPort(host: "n1", port: 7_400)
+        dns.set("n1", .success(["127.0.0.1", "127.0.0.2"]))
+        resolver.prefetch(HostPort(host: "127.0.0.1", port: 7_400))
+        resolver.prefetch(name)
+        await eventually("the addresses are known") { resolver.lastAddresses(of: name).count == 2 }
+        #expect(dns.lookups == ["n1"])
+    }
+
     @Test func runningLookupsAreBounded() async {
         defer { dns.end() }
         let resolver = dns.makeResolver()
