@@ -207,7 +207,8 @@ let package = Package(
 
         // Diagnosis: what is wrong with a cluster, for commands and pages.
         library(
-            "Diagnosis", "Shared/Diagnosis", ["Wire", "QueueCore", "StormoClient", "Settings"], settings: unoptimised),
+            "Diagnosis", "Shared/Diagnosis", ["Wire", "WireTransport", "QueueCore", "StormoClient", "Settings"],
+            settings: unoptimised),
 
         // Claims: the rules of idempotency keys, as values that the simulator drives too.
         library("Claims", "Shared/Claims", ["Wire", "JSON"]),
@@ -308,7 +309,7 @@ let package = Package(
             "Simulation/SimulationTests", ["Simulation", "NodeCore", "Membership", "Wire", "RealData"],
             resources: [.copy("Fixtures")]),
         tests("Node/NodeStorageTests", ["NodeStorage", "NodeCore", "Wire", "CSQLite"]),
-        tests("Node/NodeShellTests", ["NodeShell", "NodeCore", "Membership", "Wire", nioCore]),
+        tests("Node/NodeShellTests", ["NodeShell", "NodeCore", "Membership", "Wire", "WireTransport", nioCore]),
         // Only a target of tests may look into the gateway in every build.
         tests("Support/GatewayTestKit", ofGatewayTests),
         tests(

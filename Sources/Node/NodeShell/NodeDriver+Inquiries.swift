@@ -45,8 +45,12 @@ extension NodeDriver {
     /// How this node finds the others.
     private var peerReport: PeerReport {
         let now = SystemClock.now
-        let peers = links.nodes.map { node in
-            clocks.report(on: node, failure: bulk[node] == nil ? links.bulkFailure(of: node) : nil, at: now)
+        let dialledIn = Set(channels.values.filter { $0.purpose == .bulk }.map { $0.peer.id })
+        let peers = links.nodes.map { (node: NodeID) -> PeerReport.Peer in
+            let finding = clocks.report(
+                on: node, failure: bulk[node] == nil ? links.bulkFailure(of: node) : nil, at: now)
+            let member = swim.members.first { $0.identity.id == node }
+            return finding.markingOneWay(member, hasDialledIn: dialledIn.contains(node), nowMs: now.monotonicMs)
         }
         return PeerReport(clockMs: now.wallMs, clockDriftMaxMs: core.limits.clockDriftMaxMs, peers: peers)
     }

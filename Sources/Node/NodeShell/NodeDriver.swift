@@ -51,6 +51,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
     private var seedCheck = OwnSeedCheck()
     private var hasRing = false
     private var handshakes: HandshakeFailures
+    private var inbound: InboundWatch
     private var spareOutputs: [NodeOutput] = []
     private var prefetcher = KeyPrefetcher()
     private var unflushed = UnflushedConnections()
@@ -74,6 +75,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
         directory = configuration.storage.directory
         revoked = RevokedCertificates(directory: directory, credentials: transport.credentials)
         handshakes = HandshakeFailures(givesUpAfterMs: SystemClock.monotonicMs + configuration.refusedTimeoutMs)
+        inbound = InboundWatch(own: transport.identity)
         links = PeerLinks(transport: transport, eventLoop: eventLoop)
         syncs = SyncStarter(eventLoop: eventLoop, storage: storage)
         unread = UnreadAnswers(bytesMax: configuration.unreadBytesMax, nodeName: configuration.name)
@@ -134,6 +136,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
             for line in storage.takeWarnings() { observer.note(.warning, "\(transport.identity.name) \(line)") }
             if let damage = storage.damage { onFailure?(.storage(.corrupt(damage))) }
             if let refusal = handshakes.fatalRefusal { onFailure?(.refused(refusal)) }
+            if let line = inbound.warning(nowMs: nowMs) { observer.note(.warning, line) }
             if withdrawn.isDue(nowMs: nowMs) { reviewCredentials(nowMs: nowMs) }
             for node in departed.due(among: swim.members, ring: core.ring, nowMs: nowMs) { gossip(.forget(node)) }
         }
@@ -454,6 +457,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
 
     func connectionOpened(_ connection: Connection) {
         traffic.opened(connection)
+        inbound.count(connection.peer, isOutgoing: connection.isOutgoing, isOpen: true)
         census.record(connection)
         if connection.purpose == .bulk { census.save(ring: core.ring, own: transport.identity.id, to: storage) }
         links.retry(connection.peer)
@@ -541,6 +545,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
 
     func connectionClosed(_ connection: Connection, reason: CloseReason) {
         traffic.closed(connection)
+        inbound.count(connection.peer, isOutgoing: connection.isOutgoing, isOpen: false)
         guard !isStopped else { return }
         logger.debug("connection to \(connection.peer.name) (\(connection.remoteAddress)) ended: \(reason)")
         unflushed.remove(connection)

@@ -12,6 +12,7 @@ package struct ClusterDiagnosis {
     private let members: [RingMember]
     private let labels: NodeLabels
     private let clocks: ClockComparison
+    private let oneWay: OneWayNodes
 
     /// Looks at these answers.
     package init(_ answers: ClusterAnswers) {
@@ -20,6 +21,7 @@ package struct ClusterDiagnosis {
         members = cluster.ringMembers.sorted { ($0.name, $0.id) < ($1.name, $1.id) }
         labels = NodeLabels(cluster.ringMembers)
         clocks = ClockComparison(answers, labels)
+        oneWay = OneWayNodes(answers)
     }
 
     /// What needs action, the worst first.
@@ -32,7 +34,10 @@ package struct ClusterDiagnosis {
                     fix: "start the nodes that the log of each one names: stormo node …")
             ]
         }
-        let hosts = HostHealth(answers)
+        // A host whose nodes connect to the others is no more lost than one whose nodes answer here.
+        var running = answers
+        running.reachedFromHere.formUnion(oneWay.nodes)
+        let hosts = HostHealth(running)
         let nodes = hosts.problems + members.filter { !hosts.reports($0) }.compactMap { node($0, ring) }
         let groups: [[Problem]] = [
             keys(ring), restore, lostDirectories, nodes, ClusterTimeHealth(answers).problems, clocks.problems,
@@ -132,12 +137,13 @@ package struct ClusterDiagnosis {
                     fix: "run 'stormo ring replace \(name) \(new.name)'"
                 )
             }
+            let address = cluster.members.first { $0.identity.id == member.id }?.identity.address ?? member.address
             if answers.reachedFromHere.contains(member.id) {
-                let address = cluster.members.first { $0.identity.id == member.id }?.identity.address ?? member.address
                 return Problem(
                     .nodeDown, "\(label) runs and answers here, but the other nodes do not reach it at \(address)",
                     fix: "check its --advertise address, and the firewalls between the nodes")
             }
+            if let problem = oneWay.problem(of: member.id, label: label, address: address) { return problem }
             let what = cluster.state(of: member.id) == .left ? "was stopped" : "is dead"
             if let transition = RingTransition(ring), transition.joining.contains(where: { $0.id == member.id }) {
                 return Problem(

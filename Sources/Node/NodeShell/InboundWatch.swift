@@ -1,0 +1,41 @@
+import Wire
+
+/// Notices that other nodes accept this node's connections, but that none of them connects to it.
+///
+/// A node dials back as soon as it has accepted a connection. So the advertised address is wrong, or its port is closed.
+struct InboundWatch {
+    /// This allows for a slow DNS lookup and a lost attempt to connect, of two seconds each.
+    static let patienceMs: UInt64 = 5_000
+    static let repeatMs: UInt64 = 60_000
+
+    private let own: PeerIdentity
+    /// Open connections with the nodes of other hosts.
+    private var outgoing = 0
+    private var incoming = 0
+    /// When the next warning is due; nil while there is no cause.
+    private var dueMs: UInt64?
+
+    init(own: PeerIdentity) { self.own = own }
+
+    /// Counts a connection that has opened or closed. Clients do not count, nor do the nodes of this host, which pass no firewall.
+    mutating func count(_ peer: PeerIdentity, isOutgoing: Bool, isOpen: Bool) {
+        guard peer.role == .node, NodeName(peer.name).host != NodeName(own.name).host else { return }
+        let change = isOpen ? 1 : -1
+        if isOutgoing { outgoing += change } else { incoming += change }
+        if outgoing == 0 || incoming > 0 { dueMs = nil }
+    }
+
+    /// Returns the line for the log when one is due.
+    mutating func warning(nowMs: UInt64) -> String? {
+        guard outgoing > 0, incoming == 0 else { return nil }
+        let atMs = dueMs ?? nowMs + Self.patienceMs
+        guard nowMs >= atMs else {
+            dueMs = atMs
+            return nil
+        }
+        dueMs = nowMs + Self.repeatMs
+        return
+            "\(own.name) connects to other nodes, but none connects to it at \(own.address), so they seem dead to each other: "
+            + "open that port in the firewalls, or correct its --advertise address"
+    }
+}
