@@ -181,8 +181,8 @@ let package = Package(
         library(
             "NodeShell", "Node/NodeShell",
             [
-                "Wire", "WireTransport", "Certificates", "QueueCore", "Membership", "NodeCore", "NodeStorage", nioCore,
-                nioPosix, logging, lifecycle, deque,
+                "Wire", "WireTransport", "WireProbe", "Certificates", "QueueCore", "Membership", "NodeCore",
+                "NodeStorage", nioCore, nioPosix, logging, lifecycle, deque,
             ]),
 
         // JSON: one parser and one writer for gateway, applications and commands.

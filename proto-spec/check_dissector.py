@@ -3,12 +3,17 @@
 and its value.
 
     python3 check_dissector.py capture.pcapng [path of stormo]
+
+Without arguments, it checks that the dissector marks damaged frames, and only those.
 """
 import json
 import pathlib
+import struct
 import subprocess
 import sys
 import xml.etree.ElementTree as xml
+
+import stormo_wire as wire
 
 DISSECTOR = pathlib.Path(__file__).parent / "stormo.lua"
 
@@ -65,6 +70,32 @@ def same(ours, theirs, base):
         return show.replace(":", "") == value
 
 
+def pcap(frames):
+    """A capture of one connection, with one packet for each frame."""
+    data, sequence = struct.pack("<IHHQII", 0xA1B2C3D4, 2, 4, 0, 262_144, 101), 1
+    for frame in frames:
+        size = 40 + len(frame)
+        ip = struct.pack(">BBHIBBH4B4B", 0x45, 0, size, 0, 64, 6, 0, 10, 0, 0, 1, 10, 0, 0, 2)
+        tcp = struct.pack(">HHIIBBHI", 50_000, 7_400, sequence, 1, 0x50, 0x18, 0xFFFF, 0)
+        data += struct.pack("<QII", 0, size, size) + ip + tcp + frame
+        sequence += len(frame)
+    return data
+
+
+def check_checksums():
+    """Every second frame has a flipped bit. The lengths reach each branch of XXH64."""
+    frames = []
+    for length in range(80):
+        frame = wire.encode_frame("readRequest", {"key": "6b" * (1 + length), "consistency": 1}, time=2**63 + length)
+        frames += [frame, frame[:16] + bytes([frame[16] ^ 1]) + frame[17:]]
+    frames.append(wire.encode_frame("ping", {}))
+    command = ["tshark", "-X", f"lua_script:{DISSECTOR}", "-r", "-", "-Y", "stormo", "-T", "fields", "-e", "_ws.col.Info", "-e", "_ws.expert.message"]
+    lines = subprocess.run(command, input=pcap(frames), capture_output=True, check=True).stdout.decode().splitlines()
+    marked = [index for index, line in enumerate(lines) if "[bad checksum]" in line and "should be" in line]
+    print(f"{len(lines)} of {len(frames)} frames dissected, {len(marked)} marked as damaged")
+    raise SystemExit(0 if len(lines) == len(frames) and marked == list(range(1, len(frames), 2)) else 1)
+
+
 def main(capture, stormo="stormo"):
     frames = fields = differences = 0
     messages = set()
@@ -91,4 +122,6 @@ def main(capture, stormo="stormo"):
 
 
 if __name__ == "__main__":
+    if len(sys.argv) == 1:
+        check_checksums()
     main(*sys.argv[1:])

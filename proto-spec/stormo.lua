@@ -323,7 +323,8 @@ stormo.fields = fields
 local malformed = ProtoExpert.new("stormo.malformed", "Malformed", expert.group.MALFORMED, expert.severity.ERROR)
 local midstream = ProtoExpert.new("stormo.midstream", "No frame begins here", expert.group.SEQUENCE, expert.severity.NOTE)
 local newer = ProtoExpert.new("stormo.newer", "Newer version", expert.group.PROTOCOL, expert.severity.NOTE)
-stormo.experts = { malformed, midstream, newer }
+local bad_checksum = ProtoExpert.new("stormo.bad_checksum", "Bad checksum", expert.group.CHECKSUM, expert.severity.ERROR)
+stormo.experts = { malformed, midstream, newer, bad_checksum }
 
 -- Bytes ----------------------------------------------------------------------------------------------------------------
 
@@ -386,6 +387,40 @@ local function decompressed(range, raw_count, name)
     if not raw then error({ text = name .. " does not decode to the " .. raw_count .. " bytes that it declares" }) end
     if raw_count == 0 then return nil end
     return ByteArray.new(raw, true):tvb(name)
+end
+
+-- Checksums ------------------------------------------------------------------------------------------------------------
+
+-- Lua 5.2 has no integers of 64 bits. Wireshark's UInt64 takes its lower half first, and wraps around as XXH64 needs.
+local P1, P2, P3 = UInt64(0x85EBCA87, 0x9E3779B1), UInt64(0x27D4EB4F, 0xC2B2AE3D), UInt64(0x9E3779F9, 0x165667B1)
+local P4, P5, ZERO = UInt64(0xC2B2AE63, 0x85EBCA77), UInt64(0x165667C5, 0x27D4EB2F), UInt64(0)
+
+local function round(accumulator, lane) return (accumulator + lane * P2):rol(31) * P1 end
+
+-- Returns the low 32 bits of XXH64 with seed 0 (hashing.md).
+local function checksum(bytes)
+    local at, count, digest = 1, #bytes, P5
+    local function take(size)
+        at = at + size
+        return UInt64.decode(bytes:sub(at - size, at - 1) .. string.rep("\0", 8 - size), true)
+    end
+    if count >= 32 then
+        local lanes = { P1 + P2, P2, ZERO, ZERO - P1 }
+        while at + 31 <= count do
+            local words = { Struct.unpack("<EEEE", bytes, at) }
+            for index = 1, 4 do lanes[index] = round(lanes[index], words[index]) end
+            at = at + 32
+        end
+        digest = lanes[1]:rol(1) + lanes[2]:rol(7) + lanes[3]:rol(12) + lanes[4]:rol(18)
+        for index = 1, 4 do digest = digest:bxor(round(ZERO, lanes[index])) * P1 + P4 end
+    end
+    digest = digest + UInt64(count)
+    while at + 7 <= count do digest = digest:bxor(round(ZERO, take(8))):rol(27) * P1 + P4 end
+    if at + 3 <= count then digest = digest:bxor(take(4) * P1):rol(23) * P2 + P3 end
+    while at <= count do digest = digest:bxor(take(1) * P5):rol(11) * P1 end
+    digest = digest:bxor(digest:rshift(33)) * P2
+    digest = digest:bxor(digest:rshift(29)) * P3
+    return digest:bxor(digest:rshift(32)):lower()
 end
 
 -- Values ---------------------------------------------------------------------------------------------------------------
@@ -572,7 +607,12 @@ local function dissect_frame(buffer, pinfo, root)
     local total = buffer(0, 4):le_uint() + 4
     local tree = root:add(stormo, buffer(0, total), "Stormo " .. message.name .. (request > 0 and " #" .. request or ""))
     tree:add_le(header.length, buffer(0, 4))
-    tree:add_le(header.checksum, buffer(4, 4))
+    local checksum_item = tree:add_le(header.checksum, buffer(4, 4))
+    local computed = checksum(buffer(8, total - 8):raw())
+    local is_damaged = computed ~= buffer(4, 4):le_uint()
+    if is_damaged then
+        checksum_item:add_proto_expert_info(bad_checksum, string.format("the checksum should be 0x%08x: the frame is damaged", computed))
+    end
     tree:add_le(header.type, buffer(8, 2))
     local words = tree:add_le(header.flags, buffer(10, 1))
     if flags % 2 == ANSWER then words:append_text(" answer") end
@@ -593,7 +633,7 @@ local function dissect_frame(buffer, pinfo, root)
         start = start + TRACE
     end
     if request > 0 then link(pinfo, tree, buffer:offset(), request, flags % 2 == ANSWER) end
-    local label = message.name .. (request > 0 and " #" .. request or "")
+    local label = message.name .. (request > 0 and " #" .. request or "") .. (is_damaged and " [bad checksum]" or "")
     if tostring(pinfo.cols.protocol) == "Stormo" then
         pinfo.cols.info:append(", " .. label)
     else

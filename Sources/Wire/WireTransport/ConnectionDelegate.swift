@@ -70,6 +70,10 @@ extension ConnectionDelegate {
 package protocol FrameObserver: AnyObject {
     /// A frame has come, or was written into the connection's buffer. `bytes` are valid during the call.
     func passed(_ bytes: UnsafeRawBufferPointer, _ message: Message, isReceived: Bool, on connection: Connection)
+
+    /// An error has ended the handshake with `address`. The other frames of a handshake are never shown, because a proof and its
+    /// nonces would let the reader test guesses of the cluster secret.
+    func passedInHandshake(_ bytes: UnsafeRawBufferPointer, _ error: ErrorMessage, isReceived: Bool, address: String)
 }
 
 /// Whoever made a connection and keeps count of it: notified before the delegate is.

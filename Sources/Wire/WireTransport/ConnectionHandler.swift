@@ -116,7 +116,21 @@ final class ConnectionHandler: ChannelInboundHandler {
         closeTimer = context.eventLoop.assumeIsolated().scheduleTask(in: .milliseconds(configuration.closeTimeoutMs)) {
             [weak self] in self?.closeSocket()
         }
-        context.writeAndFlush(wrapOutboundOut(encoded(lastWords.map { .error($0) })), promise: written)
+        let lastFrame = encoded(lastWords.map { .error($0) })
+        if let lastWords { showLastError(lastWords, as: lastFrame, on: connection) }
+        context.writeAndFlush(wrapOutboundOut(lastFrame), promise: written)
+    }
+
+    /// The last error bypasses `Connection.send`, which shows every other frame. `connection` is nil during the handshake.
+    private func showLastError(_ error: ErrorMessage, as frame: ByteBuffer, on connection: Connection?) {
+        guard let observer = delegate.frameObserver else { return }
+        frame.withUnsafeReadableBytes { (bytes: UnsafeRawBufferPointer) -> Void in
+            if let connection {
+                observer.passed(bytes, .error(error), isReceived: false, on: connection)
+            } else {
+                observer.passedInHandshake(bytes, error, isReceived: false, address: remoteAddress)
+            }
+        }
     }
 
     /// Closes at once, whatever waits to be sent, and gives the descriptor back before it returns.
@@ -266,6 +280,11 @@ final class ConnectionHandler: ChannelInboundHandler {
                         offset += taken
                         handshakeBytes += taken
                         heardAt = .now()
+                        if case .error(let refusal) = frame.message {
+                            delegate.frameObserver?.passedInHandshake(
+                                UnsafeRawBufferPointer(rebasing: rest[..<taken]), refusal, isReceived: true,
+                                address: remoteAddress)
+                        }
                         advance(machine, frame)
                     case .open(let connection):
                         return offset + (try deliver(rest, to: connection))

@@ -80,6 +80,11 @@ extension ProcessTests {
             }
         }
 
+        @Test(.enabled(if: FileManager.default.isExecutableFile(atPath: "/usr/bin/tshark")))
+        func `Wireshark marks a wrong checksum`() async throws {
+            try await runCommand(["/usr/bin/python3", "\(Self.folder)/check_dissector.py"], in: TestDirectory())
+        }
+
         @Test func `what follows from the table of messages is up to date`() async throws {
             try await runCommand(["/usr/bin/python3", "\(Self.folder)/generate.py", "--check"], in: TestDirectory())
         }

@@ -91,6 +91,11 @@ extension ProcessTests {
                 }
                 let counts = try await cluster.shell("stormo wire decode all.pcap --count")
                 #expect(counts.last == "0" && counts.contains { $0.hasPrefix("accept") }, "\(counts)")
+                let filtered = try await cluster.shell(
+                    "stormo wire decode all.pcap --count --type accept --key 'k/*' 2>/dev/null")
+                #expect(filtered.count == 3 && filtered[1].hasPrefix("accept") && filtered[2] == "0", "\(filtered)")
+                let unfit = try await cluster.shell("stormo wire decode all.pcap --key nothing 2>&1")
+                #expect(unfit.last == "1" && unfit.contains { $0.contains("no frame fits: key nothing") }, "\(unfit)")
                 let cut = try await cluster.shell(
                     "head -c 20001 all.pcap > cut.pcap; stormo wire decode cut.pcap --count 2>&1")
                 #expect(

@@ -20,6 +20,7 @@ final class TestPeer: ConnectionDelegate {
         var framesOfReadMax = 0
         var refusal: ErrorMessage?
         var clusterID = ClusterID.none
+        var recorder: FrameRecorder?
         var onFrame: (@Sendable (Connection, Frame) -> Void)?
     }
 
@@ -34,6 +35,10 @@ final class TestPeer: ConnectionDelegate {
 
     func stamp() -> (time: HybridTime, epoch: Epoch) { (HybridTime(milliseconds: 1), Epoch(7)) }
     var clusterID: ClusterID { state.withLock { $0.clusterID } }
+    var frameObserver: (any FrameObserver)? {
+        let recorder: FrameRecorder? = state.withLock { $0.recorder }
+        return recorder
+    }
     func admit(_ hello: Hello) -> ErrorMessage? { state.withLock { $0.refusal } }
     func connectionOpened(_ connection: Connection) { state.withLock { $0.opened.append(connection) } }
     func connection(_ connection: Connection, received frame: Frame) {

@@ -1,4 +1,5 @@
 import Wire
+import WireProbe
 
 /// Counts frames by message type, peer, key and topic. Keys and topics may be many: of these the most frequent are found in
 /// bounded memory with the Space-Saving algorithm (Metwally, Agrawal and El Abbadi 2005).

@@ -1,5 +1,6 @@
 import NodeCore
 import Wire
+import WireProbe
 import WireTransport
 
 /// Those who look at this node's frames. Together they may use a share of the node's time; what passes while it is used up is
@@ -72,6 +73,17 @@ final class TapHub: FrameObserver {
             viewers[index].tap?.look(at: passing)
             viewers[index].census?.count(passing)
         }
+        budget.spend(Double(SystemClock.monotonicNs - startNs))
+    }
+
+    /// The address stands for the peer, because the name in a refused handshake is not proven.
+    func passedInHandshake(_ bytes: UnsafeRawBufferPointer, _ error: ErrorMessage, isReceived: Bool, address: String) {
+        let startNs = SystemClock.monotonicNs
+        lastNumber += 1
+        let passing = FrameTap.Passing(
+            bytes: bytes, message: .error(error), isReceived: isReceived, connection: lastNumber, peer: address,
+            address: address, atUs: SystemClock.wallUs)
+        for index in viewers.indices { viewers[index].tap?.look(at: passing) }
         budget.spend(Double(SystemClock.monotonicNs - startNs))
     }
 

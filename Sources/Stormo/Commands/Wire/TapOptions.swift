@@ -14,8 +14,8 @@ struct TapOptions: ParsableArguments {
     @Option(help: "Only requests whose answer took at least this long, with the answer, as in 50ms.") var slower:
         String?
 
-    /// The filter. A topic must exist, since frames name it by its id.
-    func filter(_ session: ClientSession) async throws -> TapFilter {
+    /// The filter without the id of its topic, which only a cluster or a capture knows.
+    func unresolvedFilter() throws -> TapFilter {
         var filter = TapFilter()
         filter.types = try type.flatMap { $0.split(separator: ",") }.map { name in
             if let number = UInt16(name) {
@@ -51,13 +51,19 @@ struct TapOptions: ParsableArguments {
             }
             filter.slowerUs = UInt32(ms) * 1_000
         }
+        filter.topicName = topic ?? ""
+        return filter
+    }
+
+    /// The filter. A topic must exist, since frames name it by its id.
+    func filter(_ session: ClientSession) async throws -> TapFilter {
+        var filter = try unresolvedFilter()
         if let topic {
             let known = try await session.run { try await $0.topics() }
             guard let found = known.first(where: { $0.name == topic }) else {
                 throw ValidationError("there is no topic '\(topic)': `stormo topic list` shows all of them")
             }
             filter.topic = found.id
-            filter.topicName = topic
         }
         return filter
     }

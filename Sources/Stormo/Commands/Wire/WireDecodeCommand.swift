@@ -15,14 +15,19 @@ struct WireDecodeCommand: AsyncParsableCommand {
 
               tcpdump -i any -w capture.pcap port 7400
               stormo wire decode capture.pcap --summary
+              stormo wire decode capture.pcap --key 'user:*' --slower 50ms
               stormo wire decode --hex 1c0000002b3c1e0a1000000001000000…
               stormo wire tap n1 --write - | stormo wire decode -
+
+            The filters are those of a tap. A process has a name only if its handshake was captured. A topic has one only after \
+            a list of topics, with which a tap's file begins; otherwise give its id.
             """)
 
     @Argument(help: "The file; - for standard input.") var file: String?
     @Option(help: "Hexadecimal digits in place of a file.") var hex: String?
     @Flag(help: "One line for each frame, without its fields.") var summary = false
     @Flag(help: "Only count the frames, by message.") var count = false
+    @OptionGroup var options: TapOptions
     @OptionGroup var format: OutputOptions
 
     func validate() throws {
@@ -34,7 +39,10 @@ struct WireDecodeCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        var decoder = CaptureDecoder(printer: count ? nil : FramePrinter(format, withFields: !summary))
+        let filter = try options.unresolvedFilter()
+        var decoder = CaptureDecoder(
+            printer: count ? nil : FramePrinter(format, withFields: !summary),
+            filter: filter == TapFilter() ? nil : CaptureFilter(filter))
         let isWhole: Bool
         if let hex {
             isWhole = try decoder.take(Array(hex.utf8))
@@ -47,6 +55,7 @@ struct WireDecodeCommand: AsyncParsableCommand {
         }
         guard isWhole else { return }
         decoder.finish()
+        if decoder.frames == 0, filter != TapFilter() { Console.error("note: no frame fits\(filter.words)") }
         if count { format.print(decoder.counts, lines: decoder.countLines) }
         if decoder.damaged > 0 || decoder.frames == 0 { throw ExitCode(CommandExit.failure) }
     }
@@ -60,6 +69,8 @@ private struct CaptureDecoder {
     private var capture = Capture()
     private var pairs = FramePairs()
     private var printer: FramePrinter?
+    /// Without a filter, damaged frames are printed like the others.
+    private var filter: CaptureFilter?
     /// As the capture itself says: frames have ids only.
     private var names = TopicNames()
     private let inspector = FrameInspector()
@@ -67,7 +78,10 @@ private struct CaptureDecoder {
     /// Damaged places that are explained; one without its beginning may be damaged everywhere.
     private static let damageLinesMax = 20
 
-    init(printer: FramePrinter?) { self.printer = printer }
+    init(printer: FramePrinter?, filter: CaptureFilter?) {
+        self.printer = printer
+        self.filter = filter
+    }
 
     var countLines: [String] {
         var table = TextTable([.init("MESSAGE"), .init("FRAMES", right: true)])
@@ -94,37 +108,67 @@ private struct CaptureDecoder {
     mutating func finish() {
         for part in capture.finish() { guard show(part) else { return } }
         if damaged > Self.damageLinesMax { Console.error("damaged: \(damaged) places in all") }
+        if let topic = filter?.unknownTopic {
+            Console.error(
+                "note: the capture does not have the id of the topic '\(topic)': give the id in place of the name")
+        }
         printer?.end()
     }
 
     private mutating func show(_ part: Capture.Part) -> Bool {
         switch part {
         case .note(let text): Console.error("note: \(text)")
-        case .damage(let text):
-            damaged += 1
-            if damaged <= Self.damageLinesMax { Console.error("damaged: \(text)") }
-        case .frame(let frame):
-            frames += 1
-            let decoded = frame.bytes.withUnsafeBytes { inspector.decode($0) }
-            if decoded.problem != nil { damaged += 1 }
-            guard printer != nil else {
-                counts[decoded.message ?? "type \(decoded.type)", default: 0] += 1
-                return true
-            }
-            if decoded.type == MessageType.topics.rawValue, decoded.problem == nil,
-                case .frame(let whole, _)? = frame.bytes.withUnsafeBytes({ try? FrameDecoder.next($0) })
-            {
-                names.learn(from: whole.message)
-            }
-            let request = frame.timeUs.flatMap {
-                pairs.request(of: decoded, from: frame.source, to: frame.destination, timeUs: $0)
-            }
-            let printed = PrintedFrame(
-                timeUs: frame.timeUs, source: frame.source, destination: frame.destination,
-                latencyUs: request.map { (frame.timeUs ?? 0) - min(frame.timeUs ?? 0, $0.timeUs) },
-                requestSubject: request?.subject, names: names, count: decoded.count, frame: decoded)
-            return printer?.print(printed) ?? true
+        case .damage(let text): reportDamage(text)
+        case .frame(let frame): return show(captured: frame)
         }
         return true
+    }
+
+    private mutating func reportDamage(_ text: String) {
+        damaged += 1
+        if damaged <= Self.damageLinesMax { Console.error("damaged: \(text)") }
+    }
+
+    /// Frames that the filter leaves out still supply the names of topics, and the requests of responses.
+    private mutating func show(captured frame: CapturedFrame) -> Bool {
+        let decoded = frame.bytes.withUnsafeBytes { inspector.decode($0) }
+        if let problem = decoded.problem {
+            guard filter == nil else {
+                reportDamage(problem)
+                return true
+            }
+            damaged += 1
+        }
+        if decoded.type == MessageType.topics.rawValue, decoded.problem == nil,
+            case .frame(let whole, _)? = frame.bytes.withUnsafeBytes({ try? FrameDecoder.next($0) })
+        {
+            names.learn(from: whole.message)
+        }
+        var request: FramePairs.Request?
+        if printer != nil, let timeUs = frame.timeUs {
+            request = pairs.request(of: decoded, from: frame.source, to: frame.destination, timeUs: timeUs)
+        }
+        let selected: [CapturedFrame] = filter?.select(frame) ?? [frame]
+        for earlier in selected.dropLast() {
+            let slowRequest = earlier.bytes.withUnsafeBytes { inspector.decode($0) }
+            guard output(earlier, slowRequest, request: nil) else { return false }
+        }
+        guard !selected.isEmpty else { return true }
+        return output(frame, decoded, request: request)
+    }
+
+    /// Prints or counts a frame. Returns false when the output is gone.
+    private mutating func output(_ frame: CapturedFrame, _ decoded: DecodedFrame, request: FramePairs.Request?) -> Bool
+    {
+        frames += 1
+        guard printer != nil else {
+            counts[decoded.message ?? "type \(decoded.type)", default: 0] += 1
+            return true
+        }
+        let printed = PrintedFrame(
+            timeUs: frame.timeUs, source: frame.source, destination: frame.destination,
+            latencyUs: request.map { (frame.timeUs ?? 0) - min(frame.timeUs ?? 0, $0.timeUs) },
+            requestSubject: request?.subject, names: names, count: decoded.count, frame: decoded)
+        return printer?.print(printed) ?? true
     }
 }

@@ -22,6 +22,7 @@ struct WireTapCommand: AsyncParsableCommand {
 
               stormo wire tap n1 --key 'user:*' --slower 50ms
               stormo wire tap n1 --type writeRequest,writeAnswer --fields
+              stormo wire tap n1 --type error             # with refused handshakes
               stormo wire tap n1 --write capture.pcap     # for Wireshark, decode and replay
 
             A file begins with a message that was not captured: it gives the names of all topics, as other frames have ids only.

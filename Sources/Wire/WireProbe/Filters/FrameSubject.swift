@@ -1,17 +1,18 @@
-import Wire
+package import Wire
 
 /// What a frame is about, for those who look for a key or a topic.
-struct FrameSubject {
+package struct FrameSubject {
     /// The first key in it; nil when there is none.
-    var key: [UInt8]?
+    package var key: [UInt8]?
     /// The topic's id, when a partition is named.
-    var topic: TopicID?
+    package var topic: TopicID?
     /// The topic's name, when it is named.
     var topicName: String?
     /// A filter matches any key and any topic of a transaction.
     private var others: (keys: [Key], topics: [TopicID]) = ([], [])
 
-    init(_ message: Message) {
+    /// A message that names no key and no topic has an empty subject.
+    package init(_ message: Message) {
         switch message {
         case .readRequest(let request), .replicaRead(let request): key = request.key.bytes
         case .writeRequest(let request): key = request.key.bytes

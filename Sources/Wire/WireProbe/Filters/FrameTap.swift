@@ -1,9 +1,8 @@
-import DequeModule
-import Wire
+package import Wire
 
 /// What one client is shown of a node's frames. It decides which fit its filter, pairs answers with requests, and keeps them
 /// until the client asks.
-struct FrameTap {
+package struct FrameTap {
     /// A request in flight: its connection, who has asked, and its number.
     private struct RequestKey: Hashable {
         let connection: UInt32
@@ -18,16 +17,31 @@ struct FrameTap {
     }
 
     /// A frame as it passes.
-    struct Passing {
-        let bytes: UnsafeRawBufferPointer
-        let message: Message
-        let isReceived: Bool
+    package struct Passing {
+        package let bytes: UnsafeRawBufferPointer
+        package let message: Message
+        /// The direction, as the tapped node sees it.
+        package let isReceived: Bool
         let connection: UInt32
-        let peer: String
+        package let peer: String
         let address: String
         let atUs: UInt64
         /// Whether the other side is a node.
-        var isToNode = false
+        package let isToNode: Bool
+
+        package init(
+            bytes: UnsafeRawBufferPointer, message: Message, isReceived: Bool, connection: UInt32, peer: String,
+            address: String, atUs: UInt64, isToNode: Bool = false
+        ) {
+            self.bytes = bytes
+            self.message = message
+            self.isReceived = isReceived
+            self.connection = connection
+            self.peer = peer
+            self.address = address
+            self.atUs = atUs
+            self.isToNode = isToNode
+        }
 
         fileprivate var isAnswer: Bool { bytes[10] & 1 == 1 }
         fileprivate var request: UInt32 {
@@ -38,22 +52,25 @@ struct FrameTap {
     /// Requests that wait for their answer, at most.
     private static let requestsMax = 16_384
     /// Bytes that wait for the client, at most: they go into one frame.
-    private static let bytesMax = 8 << 20
+    private let bytesMax: Int
 
-    let filter: TapFilter
+    var filter: TapFilter
     private var requests: [RequestKey: Request] = [:]
-    private var frames: Deque<Tapped.Frame> = []
+    private var frames: [Tapped.Frame] = []
     private var bytes = 0
     /// Fitting frames that found no place.
     private var dropped: UInt64 = 0
 
-    init(filter: TapFilter) { self.filter = filter }
+    package init(filter: TapFilter, bytesMax: Int = 8 << 20) {
+        self.filter = filter
+        self.bytesMax = bytesMax
+    }
 
     /// Whether there is something to show.
-    var isEmpty: Bool { frames.isEmpty }
+    package var isEmpty: Bool { frames.isEmpty }
 
     /// Looks at a frame.
-    mutating func look(at passing: Passing) {
+    package mutating func look(at passing: Passing) {
         let number = passing.request
         guard number != 0 else {
             if filter.slowerUs == 0, FrameSubject(passing.message).fits(filter) { show(passing, latencyUs: nil) }
@@ -113,7 +130,7 @@ struct FrameTap {
     }
 
     private mutating func keep(_ frame: Tapped.Frame) {
-        guard frames.count < WireLimits.tappedFramesMax, bytes + frame.bytes.count <= Self.bytesMax else {
+        guard frames.count < WireLimits.tappedFramesMax, bytes + frame.bytes.count <= bytesMax else {
             dropped += 1
             return
         }
@@ -122,13 +139,13 @@ struct FrameTap {
     }
 
     /// Hands over what has accumulated.
-    mutating func take(skipped: UInt64) -> Tapped {
+    package mutating func take(skipped: UInt64) -> Tapped {
         defer {
             frames.removeAll(keepingCapacity: true)
             bytes = 0
             dropped = 0
         }
-        return Tapped(frames: Array(frames), skipped: skipped, dropped: dropped)
+        return Tapped(frames: frames, skipped: skipped, dropped: dropped)
     }
 }
 
