@@ -280,6 +280,7 @@ stress: tests $(PROGRAM)
 soak: $(PROGRAM) http-clients
 	@.ci/packages haproxy iproute2 nftables
 	.build/python/bin/python -B Tests/Process/Soak/soak.py $(BINARY) $(ARGS)
+	$(if $(ARGS),,.build/python/bin/python -B Tests/Process/Soak/soak.py $(BINARY) --shape zones --seconds 320)
 	$(if $(ARGS),,.build/python/bin/python -B Tests/Process/Soak/soak.py $(BINARY) --month)
 
 test-tools: test-packages

@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import itertools
 import json
 import os
 import re
@@ -12,6 +13,7 @@ import struct
 import subprocess
 import sys
 import urllib.request
+from dataclasses import dataclass
 from pathlib import Path
 
 sys.path.append(str(Path(__file__).resolve().parents[2] / "Support"))
@@ -33,6 +35,29 @@ NODE_FLAGS += ("--virtual-nodes", "16")
 
 class CommandFailed(Exception):
     pass
+
+
+@dataclass(frozen=True)
+class Shape:
+    """The nodes of a cluster. They take the zones in turn, if there are any."""
+
+    nodes: tuple
+    zones: tuple = ()
+
+    @classmethod
+    def numbered(cls, count, zones=()):
+        return cls(tuple(f"n{number}" for number in range(1, count + 1)), tuple(zones))
+
+    @property
+    def majority(self):
+        return len(self.nodes) // 2 + 1
+
+    def domain(self, node):
+        """Returns the node's zone, or without zones its name. With three or more domains, each holds at most one replica of anything."""
+        return self.zones[self.nodes.index(node) % len(self.zones)] if self.zones else node
+
+
+SHAPES = {"three": Shape(NODES), "zones": Shape.numbered(7, "abc")}
 
 
 class Process(launcher.Process):
@@ -121,8 +146,9 @@ class Disk:
 class Cluster:
     """Nodes, two gateways and HAProxy at the addresses 127.0.`subnet`.x. The caller starts them."""
 
-    def __init__(self, program, folder, subnet, nodes, disk_mebibytes):
-        self.folder, self.program = folder, program
+    def __init__(self, program, folder, subnet, shape, disk_mebibytes):
+        self.folder, self.program, nodes = folder, program, shape.nodes
+        self._cut_numbers = itertools.count()
         # How often all hosts were off without their clocks showing it. Durations do not count that time.
         self.unnoticed_outages = 0
         folder.mkdir()
@@ -136,7 +162,8 @@ class Cluster:
         for name, address in addresses.items():
             if name in nodes:
                 command = launcher.node_command(program, name, f"{address}:7400", seeds, self.disks[name].data, len(nodes))
-                self.servers[name] = Server(name, folder, address, [*command, *NODE_FLAGS])
+                zone = ["--zone", shape.domain(name)] if shape.zones else []
+                self.servers[name] = Server(name, folder, address, [*command, *zone, *NODE_FLAGS])
             else:
                 command = launcher.gateway_command(program, f"{address}:7400", seeds)
                 self.servers[name] = Server(name, folder, address, [*command, "--name", name, "--sqs"], ADMIN_TOKEN=TOKEN)
@@ -163,11 +190,11 @@ class Cluster:
             process.kill()
 
     @contextlib.contextmanager
-    def cut(self, name, others):
-        """Drops all packets between one server and some others, in silence."""
-        one, many = self.servers[name].address, "{" + ",".join(self.servers[other].address for other in others) + "}"
-        table = f"table ip cut_{name}"
-        rules = f"ip saddr {one} ip daddr {many} drop; ip saddr {many} ip daddr {one} drop;"
+    def cut(self, links):
+        """Drops all packets between the two servers of each link, in silence. All links fail at the same moment."""
+        table = f"table ip cut_{next(self._cut_numbers)}"
+        directions = [direction for link in links for direction in itertools.permutations(self.servers[name].address for name in link)]
+        rules = " ".join(f"ip saddr {source} ip daddr {target} drop;" for source, target in directions)
         subprocess.run(["nft", f"{table} {{ chain input {{ type filter hook input priority 0; {rules} }}; }}"], check=True)
         yield
         subprocess.run(["nft", f"delete {table}"], check=True)

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from datetime import datetime
 
 import stormo
-from cluster import GATEWAYS, NODES, CommandFailed
+from cluster import GATEWAYS, CommandFailed, Shape
 from evidence import OUTAGES, PATIENCE_SECONDS
 from loads.fragile import FRAGILE_TOPIC
 
@@ -37,7 +37,7 @@ class Fault:
 
 
 class Kill(Fault):
-    def __init__(self, draw, victim):
+    def __init__(self, draw, victim, shape):
         self.impaired = [victim]
 
     def __str__(self):
@@ -48,13 +48,13 @@ class Kill(Fault):
 
 
 class KillGateway(Kill):
-    def __init__(self, draw, victim):
+    def __init__(self, draw, victim, shape):
         self.impaired = [draw.choice(GATEWAYS)]
 
 
 class KillMost(Kill):
-    def __init__(self, draw, victim):
-        self.impaired = draw.sample(NODES, draw.choice((2, 3)))
+    def __init__(self, draw, victim, shape):
+        self.impaired = draw.sample(shape.nodes, draw.choice((shape.majority, len(shape.nodes))))
 
 
 class SickTopic(Kill):
@@ -69,7 +69,7 @@ class SickTopic(Kill):
 
 
 class KillWorkers(Fault):
-    def __init__(self, draw, victim):
+    def __init__(self, draw, victim, shape):
         self._seconds = draw.randint(3, 5)
 
     def __str__(self):
@@ -86,7 +86,7 @@ class KillWorkers(Fault):
 
 
 class Pause(Fault):
-    def __init__(self, draw, victim):
+    def __init__(self, draw, victim, shape):
         self.impaired = [draw.choice((victim, victim, draw.choice(GATEWAYS)))]
 
     def __str__(self):
@@ -97,9 +97,9 @@ class Pause(Fault):
 
 
 class Cut(Fault):
-    def __init__(self, draw, victim):
-        peers = [name for name in NODES if name != victim]
-        cuts = [(victim, peers), (victim, [*peers, *GATEWAYS]), (victim, [draw.choice(peers)]), (draw.choice(GATEWAYS), NODES)]
+    def __init__(self, draw, victim, shape):
+        peers = [name for name in shape.nodes if name != victim]
+        cuts = [(victim, peers), (victim, [*peers, *GATEWAYS]), (victim, [draw.choice(peers)]), (draw.choice(GATEWAYS), shape.nodes)]
         name, self._others = draw.choice(cuts)
         self.impaired = [name]
 
@@ -107,12 +107,30 @@ class Cut(Fault):
         return f"cut {self.impaired[0]} from {' '.join(self._others)}"
 
     def apply(self, cluster):
-        return [cluster.cut(self.impaired[0], self._others)]
+        return [cluster.cut([(self.impaired[0], other) for other in self._others])]
+
+
+class CutLink(Cut):
+    """The link joins two domains, because the nodes of one share no data."""
+
+    def __init__(self, draw, victim, shape):
+        self.impaired = [victim]
+        self._others = [draw.choice([name for name in shape.nodes if shape.domain(name) != shape.domain(victim)])]
+
+
+class HalfConnect(Cut):
+    """A node reaches the gateways, and too few peers for a majority. Those peers keep it alive in the gossip."""
+
+    def __init__(self, draw, victim, shape):
+        self.impaired = [victim]
+        peers = [name for name in shape.nodes if name != victim]
+        reached = draw.sample(peers, draw.randint(1, max(1, shape.majority - 2)))
+        self._others = [name for name in peers if name not in reached]
 
 
 class FullDisk(Fault):
-    def __init__(self, draw, victim):
-        self.impaired = draw.choice(([victim], [victim], draw.sample(NODES, 2), NODES))
+    def __init__(self, draw, victim, shape):
+        self.impaired = draw.choice(([victim], [victim], draw.sample(shape.nodes, 2), shape.nodes))
         # With a little room a node refuses writes by itself. Without any, its writes fail.
         self._free_mebibytes = draw.choice((0, 4))
 
@@ -124,7 +142,7 @@ class FullDisk(Fault):
 
 
 class SlowDisk(Fault):
-    def __init__(self, draw, victim):
+    def __init__(self, draw, victim, shape):
         self.impaired, self._milliseconds = [victim], draw.choice((100, 1_000, 600_000))
 
     def __str__(self):
@@ -137,14 +155,14 @@ class SlowDisk(Fault):
 class WrongClock(Fault):
     """A wrong clock impairs nothing: its process goes by the time of the others."""
 
-    def __init__(self, draw, victim):
-        node = draw.choice(NODES)
+    def __init__(self, draw, victim, shape):
+        node = draw.choice(shape.nodes)
         self._names = draw.choice(([node], [node, draw.choice(GATEWAYS)], GATEWAYS))
         self._seconds = draw.choice((1, 2, 3_600, 30 * DAY, -2, -3_600))
 
     @property
     def wrong_clocks(self):
-        return [name for name in self._names if name in NODES]
+        return [name for name in self._names if name not in GATEWAYS]
 
     def __str__(self):
         return f"move the clock of {' '.join(self._names)} by {self._seconds:+} s"
@@ -156,17 +174,16 @@ class WrongClock(Fault):
 class ClockLeap(WrongClock):
     """A round ends long before dated timers follow a leap of most clocks."""
 
-    def __init__(self, draw, victim):
-        self._names = draw.choice((draw.sample(NODES, 2), (*NODES, *GATEWAYS)))
+    def __init__(self, draw, victim, shape):
+        self._names = draw.choice((draw.sample(shape.nodes, shape.majority), (*shape.nodes, *GATEWAYS)))
         self._seconds = draw.choice((120, 7_200, 30 * DAY, -7_200))
 
 
 class BootBehind(Fault):
     """All hosts boot with clocks that are behind, and are set right when the fault ends."""
 
-    impaired = (*NODES, *GATEWAYS)
-
-    def __init__(self, draw, victim):
+    def __init__(self, draw, victim, shape):
+        self.impaired = (*shape.nodes, *GATEWAYS)
         self._seconds = draw.choice((3_660, 10 * DAY))
 
     def __str__(self):
@@ -201,7 +218,7 @@ class UncleanElection(Fault):
 
     NAME = "unclean"
 
-    def __init__(self, draw, victim):
+    def __init__(self, draw, victim, shape):
         self._lost_count, self._new_count = draw.randint(1, 50), draw.randint(1, 20)
 
     def __str__(self):
@@ -246,7 +263,7 @@ class UncleanElection(Fault):
 class Replace(Fault):
     """A host comes back with an empty disk, and an operator repeats `ring replace` until it is accepted."""
 
-    def __init__(self, draw, victim):
+    def __init__(self, draw, victim, shape):
         self.impaired, self._name = [victim], victim
 
     def __str__(self):
@@ -296,7 +313,17 @@ KINDS = {
     "replace": Replace,
     "boot-behind": BootBehind,
     "unclean-election": UncleanElection,
+    "cut-link": CutLink,
+    "half-connect": HalfConnect,
 }
+LINK_KINDS = ("cut-link", "half-connect")
+# By shape. A change of a list changes the faults of every seed.
+DEFAULT_KINDS = {
+    "three": [kind for kind in KINDS if kind not in LINK_KINDS],
+    "zones": [*LINK_KINDS, "cut", "kill", "kill-gateway", "kill-most", "pause", "sick-topic"],
+}
+# The share of rounds whose victims are in one zone. Only such rounds check that work goes on without both.
+ONE_ZONE_SHARE = 0.75
 # Each of these has a round to itself, because it needs certain nodes to run or to be off.
 RECOVERIES = {"boot-behind", "unclean-election"}
 EXCLUDED_PAIRS = (
@@ -333,6 +360,7 @@ def in_background(coroutine):
 
 @dataclass
 class Round:
+    shape: Shape
     faults: list
     # The time between the starts of the faults, and between their ends.
     gap_seconds: float
@@ -348,15 +376,24 @@ class Round:
 
     @property
     def leaves_service(self):
-        """Whether a quorum of nodes and a gateway are intact."""
-        return len(self.impaired & set(NODES)) <= 1 and not self.impaired >= set(GATEWAYS)
+        """Whether a gateway and a quorum of all data are intact."""
+        domains = {self.shape.domain(name) for name in self.impaired.difference(GATEWAYS)}
+        return len(domains) <= 1 and not self.impaired >= set(GATEWAYS)
 
     @property
     def has_visible_wrong_clock(self):
         return any(set(fault.wrong_clocks) - self.impaired for fault in self.faults)
 
 
-def draw_rounds(seed, kinds):
+def draw_candidates(draw, shape):
+    """Returns the nodes among which a round draws its victims."""
+    if shape.zones and draw.random() < ONE_ZONE_SHARE:
+        zone = draw.choice(shape.zones)
+        return [name for name in shape.nodes if shape.domain(name) == zone]
+    return shape.nodes
+
+
+def draw_rounds(seed, kinds, shape):
     """Yields rounds without end. Every kind occurs once before any occurs again."""
     draw = random.Random(seed)
     while True:
@@ -365,5 +402,6 @@ def draw_rounds(seed, kinds):
             first = deck.pop()
             partners = [kind for kind in deck if {first, kind} not in EXCLUDED_PAIRS and RECOVERIES.isdisjoint((first, kind))][:1]
             deck = [kind for kind in deck if kind not in partners]
-            faults = [KINDS[kind](draw, draw.choice(NODES)) for kind in (first, *partners)]
-            yield Round(faults, gap_seconds=draw.uniform(0, 3), burst_seconds=draw.uniform(0.02, 0.3))
+            candidates = draw_candidates(draw, shape)
+            faults = [KINDS[kind](draw, draw.choice(candidates), shape) for kind in (first, *partners)]
+            yield Round(shape, faults, gap_seconds=draw.uniform(0, 3), burst_seconds=draw.uniform(0.02, 0.3))

@@ -9,7 +9,7 @@ import sys
 import time
 
 import stormo
-from cluster import FOLDER, NODES, TOKEN, Cluster, Process
+from cluster import FOLDER, SHAPES, TOKEN, Cluster, Process, Shape
 from evidence import PATIENCE_SECONDS, Verdict, say
 from faults import draw_rounds
 from levels import Levels
@@ -43,10 +43,10 @@ class Aborted(Exception):
 
 class Run:
     def __init__(self, options, folder):
-        self.options, self._folder = options, folder
+        self.options, self._folder, self._shape = options, folder, SHAPES[options.shape]
         self.tempo = Tempo()
         self.verdict, self.log = Verdict(self.tempo), logging.getLogger("soak")
-        self.cluster = self._make_cluster(options.upgrade_from or options.program, "cluster", 1, NODES)
+        self.cluster = self._make_cluster(options.upgrade_from or options.program, "cluster", 1, self._shape)
         self.client = stormo.AsyncClient(self.cluster.url, token=TOKEN, timeout=REQUEST_SECONDS)
         self.patient_client = stormo.AsyncClient(self.cluster.url, token=TOKEN, timeout=PATIENCE_SECONDS)
         # The times of day from the start of each round's faults until `status` was in order again.
@@ -56,9 +56,9 @@ class Run:
         self.burst = asyncio.Event()
         self._loads = {name: load(self) for name, load in LOADS.items() if name in options.loads}
 
-    def _make_cluster(self, program, name, subnet, nodes):
+    def _make_cluster(self, program, name, subnet, shape):
         mebibytes = 128 + self.options.seconds * self.options.scale // 30
-        return Cluster(program, self._folder / name, subnet, nodes, mebibytes)
+        return Cluster(program, self._folder / name, subnet, shape, mebibytes)
 
     async def perform(self):
         tasks = [asyncio.create_task(work) for work in (self._perform_steps(), self._watch_processes(), self.tempo.measure())]
@@ -88,13 +88,13 @@ class Run:
             return
         await levels.delete_data(self.patient_client)
         if backups := self._loads.get("backups"):
-            await backups.check_whole_restore(self._make_cluster(options.program, "restored", 2, NODES[:1]))
+            await backups.check_whole_restore(self._make_cluster(options.program, "restored", 2, Shape.numbered(1)))
         await self.verdict.require("levels", functools.partial(levels.problems, load_seconds))
         say(levels.summary())
 
     async def _disturb(self):
         options = self.options
-        rounds = enumerate(draw_rounds(options.seed, options.faults), 1)
+        rounds = enumerate(draw_rounds(options.seed, options.faults, self._shape), 1)
         for number, faults in itertools.islice(rounds, options.first_round - 1, max(1, options.seconds // ROUND_SECONDS)):
             await asyncio.gather(self._perform_round(f"round {number}", faults), asyncio.sleep(ROUND_SECONDS))
 
@@ -145,7 +145,7 @@ class Run:
         onset = time.monotonic() + ONSET_SECONDS
         await asyncio.sleep(FAULT_SECONDS_MIN)
         if faults.leaves_service:
-            await self.verdict.require(title, functools.partial(self._stalled_work, onset, faults.impaired.isdisjoint(NODES)))
+            await self.verdict.require(title, functools.partial(self._stalled_work, onset, faults.impaired.isdisjoint(self._shape.nodes)))
             if faults.has_visible_wrong_clock:
                 await self.verdict.require(title, self._unreported_clock)
 

@@ -17,13 +17,13 @@ import time
 import traceback
 from pathlib import Path
 
-from cluster import PACKAGE, PROJECT
+from cluster import PACKAGE, PROJECT, SHAPES
 
 # Within its namespaces, a run has the package that `run_isolated` has chosen.
 sys.path.insert(0, os.environ["PYTHONPATH"] if "SOAK_FOLDER" in os.environ else str(PACKAGE))
 
 from evidence import say
-from faults import KINDS
+from faults import DEFAULT_KINDS, KINDS
 from month import Month
 from run import LOADS, ROUND_SECONDS, Run
 from upgrade import Upgrade
@@ -43,14 +43,15 @@ def parse_options():
     parser.add_argument("--seed", type=int, default=random.randrange(1_000_000), help="fixes the faults; default: a random one")
     parser.add_argument("--seconds", type=positive, default=600, help=f"one round of faults for every {ROUND_SECONDS}; default: 600")
     parser.add_argument("--first-round", type=positive, default=1, help="skips the seed's earlier rounds")
-    parser.add_argument("--faults", nargs="+", choices=KINDS, default=list(KINDS), metavar="KIND", help=", ".join(KINDS))
+    parser.add_argument("--faults", nargs="+", choices=KINDS, metavar="KIND", help=", ".join(KINDS))
     parser.add_argument("--loads", nargs="+", choices=LOADS, default=list(LOADS), metavar="LOAD", help=", ".join(LOADS))
     parser.add_argument("--scale", type=positive, default=1, help="multiplies the records, jobs and timers of each request")
     instead = parser.add_mutually_exclusive_group()
+    instead.add_argument("--shape", choices=SHAPES, default="three", help="three nodes (the default), or seven in three zones")
     instead.add_argument("--month", action="store_true", help="instead of faults, checks what deleted data leaves after a month")
     instead.add_argument("--upgrade-from", type=os.path.abspath, metavar="PROGRAM", help="instead of faults, upgrades from a release")
     options = parser.parse_args()
-    options.faults = list(dict.fromkeys(options.faults))
+    options.faults = list(dict.fromkeys(options.faults or DEFAULT_KINDS[options.shape]))
     for program in filter(None, (options.program, options.upgrade_from)):
         if not os.access(program, os.X_OK):
             parser.error(f"{program} is not a program")

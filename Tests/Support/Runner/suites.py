@@ -19,7 +19,7 @@ SOAK_FAULTS = "kill kill-gateway kill-most kill-workers sick-topic pause cut ful
 TIERS = {
     "slow": (
         "BigHostInstallationTests", "InstallationTests", "InventoryTests", "SwiftPackageTests", "SiteLoss", "CeleryOracle",
-        "RetrySweep/whole",
+        "RetrySweep/whole", "Soak/zones",
         *(f"ReleasedClients/{release}/" for release in RELEASES[:-1]),
     ),
     "upgrade": ("Upgrade",),
@@ -90,6 +90,7 @@ def script_suites(program, earlier_program):
         isolated("SQS/query", "SQS", "query", "test_actions.py"),
         soak("Soak/faults", "--seconds", "120", "--faults", *SOAK_FAULTS.split()),
         soak("Soak/recoveries", "--seconds", "40", "--faults", "boot-behind", "unclean-election"),
+        soak("Soak/zones", "--shape", "zones", "--seconds", "160"),
         soak("Soak/month", "--month"),
         soak("Upgrade/soak", "--upgrade-from", earlier_program, obstacle=None if earlier_program else "an earlier version is needed"),
         *(
