@@ -123,6 +123,9 @@ class Disk:
         path.mkdir()
         subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={mebibytes}m", "tmpfs", path], check=True)
 
+    def remove(self):
+        subprocess.run(["umount", self._path], check=True)
+
     @contextlib.contextmanager
     def filled(self, free_bytes):
         filler = self._path / "filler"
@@ -146,7 +149,7 @@ class Disk:
 class Cluster:
     """Nodes, two gateways and HAProxy at the addresses 127.0.`subnet`.x. The caller starts them."""
 
-    def __init__(self, program, folder, subnet, shape, disk_mebibytes):
+    def __init__(self, program, folder, subnet, shape, disk_mebibytes, node_flags=NODE_FLAGS):
         self.folder, self.program, nodes = folder, program, shape.nodes
         self._cut_numbers = itertools.count()
         # How often all hosts were off without their clocks showing it. Durations do not count that time.
@@ -163,7 +166,7 @@ class Cluster:
             if name in nodes:
                 command = launcher.node_command(program, name, f"{address}:7400", seeds, self.disks[name].data, len(nodes))
                 zone = ["--zone", shape.domain(name)] if shape.zones else []
-                self.servers[name] = Server(name, folder, address, [*command, *zone, *NODE_FLAGS])
+                self.servers[name] = Server(name, folder, address, [*command, *zone, *node_flags])
             else:
                 command = launcher.gateway_command(program, f"{address}:7400", seeds)
                 self.servers[name] = Server(name, folder, address, [*command, "--name", name, "--sqs"], ADMIN_TOKEN=TOKEN)
@@ -189,6 +192,12 @@ class Cluster:
         for process in self.processes:
             process.kill()
 
+    def remove(self):
+        """Frees the memory of the disks. The logs stay."""
+        self.kill()
+        for disk in self.disks.values():
+            disk.remove()
+
     @contextlib.contextmanager
     def cut(self, links):
         """Drops all packets between the two servers of each link, in silence. All links fail at the same moment."""
@@ -196,8 +205,10 @@ class Cluster:
         directions = [direction for link in links for direction in itertools.permutations(self.servers[name].address for name in link)]
         rules = " ".join(f"ip saddr {source} ip daddr {target} drop;" for source, target in directions)
         subprocess.run(["nft", f"{table} {{ chain input {{ type filter hook input priority 0; {rules} }}; }}"], check=True)
-        yield
-        subprocess.run(["nft", f"delete {table}"], check=True)
+        try:
+            yield
+        finally:
+            subprocess.run(["nft", f"delete {table}"], check=True)
 
     async def command(self, *arguments, exit_codes=(0,)):
         """Runs a command of `stormo` against this cluster, and returns its output."""

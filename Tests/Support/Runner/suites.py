@@ -19,7 +19,7 @@ SOAK_FAULTS = "kill kill-gateway kill-most kill-workers sick-topic pause cut ful
 TIERS = {
     "slow": (
         "BigHostInstallationTests", "InstallationTests", "InventoryTests", "SwiftPackageTests", "SiteLoss", "CeleryOracle",
-        "RetrySweep/whole", "Soak/zones",
+        "RetrySweep/whole", "Soak/zones", "Outages/whole",
         *(f"ReleasedClients/{release}/" for release in RELEASES[:-1]),
     ),
     "upgrade": ("Upgrade",),
@@ -66,6 +66,7 @@ def script_suites(program, earlier_program):
         command = [PYTHON, SCRIPTS / "Soak/soak.py", program, "--seed", "119", *arguments]
         return script(name, command, "verdict: PASSED", 590, needs_namespaces=True, obstacle=obstacle)
 
+    outages = "two-of-ten-killed or half-connected"
     both = "test_browser or test_examples or test_scenarios or test_workers"
     return [
         tests_in("PythonClient/both-packages", "PythonClient", both),
@@ -88,6 +89,9 @@ def script_suites(program, earlier_program):
         ),
         isolated("SQS/json", "SQS", "json"),
         isolated("SQS/query", "SQS", "query", "test_actions.py"),
+        isolated("Outages/sample", "Outages", "-k", outages),
+        isolated("Outages/whole/fixed", "Outages", "-k", f"test_fixed and not ({outages})"),
+        *(isolated(f"Outages/whole/{seeds}", "Outages", "-k", "test_drawn", "--seeds", seeds) for seeds in ("1-6", "7-12", "13-18")),
         soak("Soak/faults", "--seconds", "120", "--faults", *SOAK_FAULTS.split()),
         soak("Soak/recoveries", "--seconds", "40", "--faults", "boot-behind", "unclean-election"),
         soak("Soak/zones", "--shape", "zones", "--seconds", "160"),
