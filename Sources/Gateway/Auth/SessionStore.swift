@@ -9,6 +9,8 @@ protocol SessionStore: Sendable {
     func signingKey() async throws(ClientError) -> SigningKey
     /// Whether the session with this digest was signed out.
     func isEnded(_ digest: String) async throws(ClientError) -> Bool
+    /// Whether the session's sign-out would be among the keys that an otherwise working cluster has lost.
+    func isOutOfReach(_ digest: String) -> Bool
     /// Signs a session out. The mark may go after `forMs`.
     func end(_ digest: String, forMs: UInt64) async throws(ClientError)
 }
@@ -24,6 +26,8 @@ struct ClusterSessionStore: SessionStore {
     }
 
     func isEnded(_ digest: String) async throws(ClientError) -> Bool { try await client.get(key(digest)) != nil }
+
+    func isOutOfReach(_ digest: String) -> Bool { client.hasLostMajorityAlone(key(digest)) }
 
     func end(_ digest: String, forMs: UInt64) async throws(ClientError) {
         try await client.put(key(digest), [], ttlMs: min(forMs, WireLimits.ttlMsRange.upperBound))

@@ -15,6 +15,9 @@ actor TokenService {
     /// How long the mark of a sign-out outlives its session, for gateways whose clocks are late.
     private static let endMarginMs: UInt64 = 60_000
 
+    /// How often a sign-in draws another session, if the first could not be checked for a sign-out.
+    private static let redrawsMax = 32
+
     private let store: any SessionStore
     private let lifetimeSeconds: Int
     private let rememberedMax: Int
@@ -44,15 +47,20 @@ actor TokenService {
     func issue(to user: GatewayUser, now: Date = Date()) async throws(ClientError) -> String {
         let issued = Int64(now.timeIntervalSince1970)
         let key = try await signingKeys()[0]
-        let token = SessionToken(
-            name: user.name, role: user.role.name, issued: issued, expires: issued + Int64(lifetimeSeconds),
-            id: Hex.fixed(UInt64.random(in: .min ... .max)), passwordSinceMs: user.sinceMs,
-            passwordTag: user.passwordTag(key: key))
-        return token.signed(with: key)
+        func draw() -> String {
+            SessionToken(
+                name: user.name, role: user.role.name, issued: issued, expires: issued + Int64(lifetimeSeconds),
+                id: Hex.fixed(UInt64.random(in: .min ... .max)), passwordSinceMs: user.sinceMs,
+                passwordTag: user.passwordTag(key: key)
+            ).signed(with: key)
+        }
+        var text = draw()
+        for _ in 0..<Self.redrawsMax where store.isOutOfReach(Self.digest(text)) { text = draw() }
+        return text
     }
 
     /// What a good token says; nil for a token that is not good. While the cluster does not answer, a session that is not known to
-    /// be signed out holds, so that operators can still open the cluster's page.
+    /// be signed out holds, so that operators can still open the cluster's page. While most nodes work they can sign in again instead.
     func session(in text: String, now: Date = Date()) async throws(ClientError) -> SessionToken? {
         let (nowSeconds, nowMs) = (Int64(now.timeIntervalSince1970), SystemClock.monotonicMs)
         if let known = remembered[text] {
@@ -68,8 +76,12 @@ actor TokenService {
             remembered[text] = nil
             return nil
         }
-        let isStored = (try? await store.isEnded(Self.digest(text))) ?? false
-        let isEnded = isStored || remembered[text]?.isEnded == true
+        let isStored = try? await store.isEnded(Self.digest(text))
+        if isStored == nil, store.isOutOfReach(Self.digest(text)) {
+            remembered[text] = remembered[text].flatMap { $0.isEnded ? $0 : nil }
+            return nil
+        }
+        let isEnded = isStored == true || remembered[text]?.isEnded == true
         if remembered.count >= rememberedMax, remembered[text] == nil { remembered.removeAll(keepingCapacity: true) }
         remembered[text] = Checked(token: token, isEnded: isEnded, atMs: SystemClock.monotonicMs)
         return isEnded ? nil : token

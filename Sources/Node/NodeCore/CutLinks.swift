@@ -3,7 +3,7 @@ import Wire
 /// The links between living nodes that are down, as far as this node can know: its own, and those that its peers report.
 ///
 /// Gossip keeps a node alive that any other one reaches, so it cannot tell this. No safety rule depends on it: a wrong entry costs a
-/// failover or a detour (docs/internals/membership.md).
+/// failover or a detour (docs/internals/topics.md).
 struct CutLinks {
     /// A report is repeated after this time, and lapses after three times as long.
     fileprivate static let repeatMs: UInt64 = 1_000

@@ -100,7 +100,7 @@ struct NodeClock {
     mutating func beginPoll(among peers: some Collection<NodeID>) -> [NodeID] {
         let nowMs = SystemClock.monotonicMs
         guard nowMs >= nextPollMs else { return [] }
-        nextPollMs = nowMs + cluster.pollIntervalMs
+        nextPollMs = nowMs + cluster.pollIntervalMs(among: peers.count)
         return cluster.choosePeersToPoll(among: peers.sorted())
     }
 

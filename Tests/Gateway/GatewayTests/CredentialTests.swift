@@ -13,6 +13,8 @@ import WireTransport
 final class SessionsInMemory: SessionStore {
     let accepted = Mutex<[[UInt8]]>([[1]])
     let stored: [UInt8]
+    /// The first digits of the digests whose keys have no majority.
+    let lostDigits = Mutex("")
     private let ended = Mutex<Set<String>>([])
 
     init(key: UInt8 = 1) { stored = [UInt8](repeating: key, count: 32) }
@@ -23,7 +25,12 @@ final class SessionsInMemory: SessionStore {
         SigningKey(stored: stored, firstSecret: Digests.hmacSHA256(Array("fingerprint:".utf8) + [1], key: stored))
     }
 
-    func isEnded(_ digest: String) -> Bool { ended.withLock { $0.contains(digest) } }
+    func isEnded(_ digest: String) throws(ClientError) -> Bool {
+        if isOutOfReach(digest) { throw .noQuorum("lost") }
+        return ended.withLock { $0.contains(digest) }
+    }
+
+    func isOutOfReach(_ digest: String) -> Bool { lostDigits.withLock { $0.contains(digest.prefix(1)) } }
     func end(_ digest: String, forMs: UInt64) { ended.withLock { _ = $0.insert(digest) } }
 }
 
@@ -63,6 +70,18 @@ struct CredentialTests {
             #expect(try await second.session(in: ended.dropLast() + String(last)) == nil)
         }
         #expect(try await second.session(in: other) != nil)
+    }
+
+    @Test func `a session whose sign-out is out of reach is refused, and a new sign-in avoids that`() async throws {
+        let (store, ada) = (SessionsInMemory(), try user())
+        let session = try await gateway(store).issue(to: ada)
+        let service = gateway(store)
+        store.lostDigits.withLock { $0 = "0123456789abcdef" }
+        #expect(try await service.session(in: session) == nil)
+        store.lostDigits.withLock { $0 = "" }
+        #expect(try await service.session(in: session) != nil)
+        store.lostDigits.withLock { $0 = "012345" }
+        for _ in 0..<20 { #expect(try await service.session(in: service.issue(to: ada)) != nil) }
     }
 
     @Test func `a rotation overlaps, but never beyond the old expiry or a rotation without overlap`() throws {

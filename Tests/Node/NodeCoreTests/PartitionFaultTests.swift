@@ -62,14 +62,15 @@ import Wire
         #expect(tookMs < CoreLimits().partitions.inSyncTimeoutMs / 2, "\(tookMs) ms")
     }
 
-    @Test func withoutAMajorityFewChangesOfTheSetAreTried() throws {
+    @Test func withoutAMajorityNoChangeOfTheSetIsTried() throws {
         let (cluster, _, primary) = try published()
         for other in 0..<3 where other != primary { cluster.crash(other) }
         let before = cluster.nodes[primary]?.counters[.inSyncChanges] ?? 0
         cluster.run(forMs: 6_000)
         let tried = (cluster.nodes[primary]?.counters[.inSyncChanges] ?? 0) - before
-        #expect(tried > 0)
-        #expect(tried <= 21, "\(tried) changes were proposed in six seconds")
+        #expect(tried == 0, "\(tried) changes were proposed in six seconds")
+        cluster.restart((primary + 1) % 3)
+        #expect(cluster.run(forMs: 6_000) { cluster.nodes.contains { $0?.counters[.inSyncChanges] ?? 0 > before } })
     }
 
     @Test func aPrimaryThatNeverComesBackIsReplacedAfterAWholeStop() throws {

@@ -102,6 +102,13 @@ def test_a_write_without_a_key_is_repeated_only_while_nothing_can_have_happened(
     assert (len(script.sent), unknown.value.idempotency_key) == (3, None)
 
 
+@pytest.mark.parametrize(("before", "options", "keys"), [([], {}, 2), ([CUT], {}, 1), ([], {"idempotency_key": "mine"}, 1)])
+def test_a_generated_key_changes_after_no_quorum_unless_an_attempt_is_in_doubt(before, options, keys):
+    script = Script(*before, problem(503, "no_quorum"), WRITTEN)
+    script.put(**options)
+    assert len({sent.headers["Idempotency-Key"] for _, sent in script.sent}) == keys
+
+
 def test_retry_after_holds_for_one_gateway_and_a_rate_limit_for_all():
     script = Script(problem(503, "overloaded", "3"), problem(503, "overloaded", "7"), WRITTEN)
     script.put()

@@ -7,9 +7,9 @@ import WireTransport
 @Suite struct HandshakeMachineTests {
     typealias Terms = HandshakeMachine.Terms
 
-    // Both bodies carry `ProtocolFeatures.known`, here 0x7FD97: a new feature changes the codes.
-    static let connectorMAC = "274e3362085e4287658a0352c6874188e93887320f9428bc44981636dbd859c9"
-    static let listenerMAC = "b47e8c3665f506a561e7377afc942cc4f443e037aa6ea7ae0364f38680f1239a"
+    // Both bodies carry `ProtocolFeatures.known`, here 0xFFD97: a new feature changes the codes.
+    static let connectorMAC = "e6afb87b7e3eff0e607a50bc24efab62009ebff394e85e936b67862ca31aa0ff"
+    static let listenerMAC = "7316eb5acd411a8ed5550cbfb3e58487c8ce792691c2ba874eb2bcc6f687387f"
 
     func terms(_ name: String, id: UInt64, incarnation: UInt64, nonce: UInt8) -> Terms {
         Terms(

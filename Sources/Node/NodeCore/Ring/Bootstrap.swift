@@ -85,8 +85,8 @@ extension RingManager {
             clusterID: .none, epoch: Epoch(1), replicationFactor: context.limits.replicationFactor, members: [own])
         let others = nodes.filter { $0.id != context.identity.id }
         for _ in others.prefix(Bootstrap.questionsMax) {
-            bootstrap.questionTurn += 1
             let node = others[bootstrap.questionTurn % others.count]
+            bootstrap.questionTurn += 1
             context.send(.bootstrapRequest(BootstrapRequest(ring: question)), to: node.id)
         }
     }

@@ -25,6 +25,7 @@ package struct HostClocks: Sendable {
 package struct ClusterClock: Sendable {
     /// A slower round trip proves too little.
     static let roundTripMsMax: UInt64 = 1_000
+    private static let runningPollMs: UInt64 = 1_000
     private static let sampleAgeMsMax: UInt64 = 4_000
     /// How long a starting node that could set its time waits for the silent members, which may know better.
     private static let gatheringMs: UInt64 = 2_000
@@ -120,13 +121,15 @@ package struct ClusterClock: Sendable {
             decidedMs: decision?.timeMs ?? 0, floorMs: floorMs, isFloorAgreed: isFloorAgreed, leads: leads)
     }
 
-    /// How often the other nodes are asked for their readings.
-    package var pollIntervalMs: UInt64 { standing.isKnown ? 1_000 : 100 }
+    /// How often other nodes are asked for their readings. A starting node asks all of them, at most 80 times a second in all.
+    package func pollIntervalMs(among peerCount: Int) -> UInt64 {
+        standing.isKnown ? Self.runningPollMs : min(100 * UInt64(max(peerCount + 7, 8) / 8), Self.runningPollMs)
+    }
 
     /// Returns the peers to ask now. A running node asks all of them only while clocks disagree, so its idle traffic does not grow
     /// with the cluster.
     package mutating func choosePeersToPoll(among peers: [NodeID]) -> [NodeID] {
-        guard peers.count > pollsMax, !standing.isKnown || isCalm && poll.hostsReached != nil else { return peers }
+        guard peers.count > pollsMax, isCalm, standing == .agreed, poll.hostsReached != nil else { return peers }
         pollTurn += pollsMax
         return (0..<pollsMax).map { peers[(pollTurn + $0) % peers.count] }
     }
@@ -153,7 +156,7 @@ package struct ClusterClock: Sendable {
         }
         let previous = exchange(&self.host, with: host)
         isCalm = standing == .agreed && hostErrorMs == nil && !isConfirmed && samples.allSatisfy(agrees)
-        let roundMs = isCalm ? UInt64(max(members.count - 2, 0) / pollsMax) * pollIntervalMs : 0
+        let roundMs = isCalm ? UInt64(max(members.count - 2, 0) / pollsMax) * Self.runningPollMs : 0
         samples.removeAll { $0.receivedMs + Self.sampleAgeMsMax + roundMs < host.monotonicMs }
         if decision == nil {
             start(isConfirmed: isConfirmed)

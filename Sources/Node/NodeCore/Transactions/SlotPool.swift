@@ -37,7 +37,10 @@ struct SlotPool {
     /// as many unknown ones as are needed.
     mutating func grant(_ context: inout NodeContext) -> (request: UInt64, slot: Slot, attempt: Ballot)? {
         guard hasWaiting else { return nil }
-        while let slot = free.last, context.isOutOfReach(slot.key) { putBackUnknown(free.removeLast().number) }
+        // A commit that reaches too few replicas would have an unknown outcome.
+        while context.hasLostPeers, let slot = free.last, !context.isConnectedToQuorum(of: slot.key) {
+            putBackUnknown(free.removeLast().number)
+        }
         guard free.isEmpty else { return context.freshBallot().map { (waiting.removeFirst(), free.removeLast(), $0) } }
         while readsInFlight < waiting.count, let (number, dueMs) = unknown.first, dueMs <= context.nowMs {
             unknown.removeFirst()

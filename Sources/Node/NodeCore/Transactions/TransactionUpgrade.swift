@@ -43,7 +43,7 @@ struct TransactionUpgrade {
         // The marker only keeps old nodes out, so its loss must not stop a cluster that has none.
         owesMarker =
             result.error != nil
-            && (owesMarker || context.isOutOfReach(Self.marker) && Self.unprovenMembers(context).isEmpty)
+            && (owesMarker || !context.isConnectedToQuorum(of: Self.marker) && Self.unprovenMembers(context).isEmpty)
         if owesMarker {
             context.usesTransactions = true
             return nil

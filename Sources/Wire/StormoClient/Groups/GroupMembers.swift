@@ -87,7 +87,11 @@ struct GroupMembers: Sendable {
     /// The living members, and who holds which partition. While no scan finds a quorum, the holders stand for the members: each keeps
     /// its partitions, and they share the free ones.
     mutating func survey(partitions: UInt32) async throws(ClientError) -> (living: [String], owners: [UInt32: String]) {
-        do throws(ClientError) { return (try await meet(), try await owners(partitions: partitions)) } catch {
+        do throws(ClientError) {
+            let living = try await meet()
+            let owners = try await owners(partitions: partitions)
+            return (living, owners)
+        } catch {
             guard error.lacksQuorum, client.mayLoseKeysInPart else { throw error }
             let keys = (0..<partitions).map {
                 GroupRegister.key(group: group, partition: PartitionID(topic: topic, index: $0))

@@ -7,6 +7,7 @@ package struct SurvivingTopics: Sendable {
     /// The names of the others: their register has no quorum, or none of their partitions' registers has.
     package var unreadable: [String]
 
+    /// A result that is put together by hand.
     package init(topics: [TopicInfo], unreadable: [String]) { (self.topics, self.unreadable) = (topics, unreadable) }
 
     /// Nil unless most members can tell of their copies.

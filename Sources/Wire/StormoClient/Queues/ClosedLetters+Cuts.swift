@@ -13,7 +13,7 @@ extension ClosedLetters {
     mutating func follow(_ topic: TopicInfo?, client: StormoClient) async throws(ClientError) {
         attach(to: topic?.id)
         guard let topic else { return }
-        let cuts = try await TopicPast.cuts(of: topic.id, client: client)
+        let cuts = try await TopicPast.cuts(of: topic.partitions, in: topic.id, client: client)
         if !cuts.isEmpty, (try? await client.require(.rewoundLetters)) != nil { follow(cuts) }
     }
 }

@@ -28,7 +28,7 @@ struct LetterTopic {
             let topic = try await client.topic(name), topic.id == register.id
         else { return nil }
         let logs = try await client.offsets(of: topic)
-        letters.follow(try await TopicPast.cuts(of: topic.id, client: client))
+        letters.follow(try await TopicPast.cuts(of: topic.partitions, in: topic.id, client: client))
         (self.client, self.queue, self.definition, self.topic, self.logs) = (client, queue, definition, topic, logs)
         expiry = register.letters ?? LetterExpiry()
         closed = LetterExpiry.Mark(

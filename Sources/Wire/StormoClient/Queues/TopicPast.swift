@@ -35,12 +35,19 @@ struct TopicPast: Sendable {
         let changed = topic.partitions.filter {
             $0.epoch > 1 && known?.epochs?.dropFirst(Int($0.index)).first != $0.epoch
         }
-        let found = try await pipelined(changed, inFlightMax: QueueLimits.requestsAtOnceMax) {
-            partition throws(ClientError) in
-            try await Self.cuts(of: PartitionID(topic: topic.id, index: partition.index), client: client)
-        }
-        for (partition, read) in zip(changed, found) { cuts[partition.index] = read }
+        cuts.merge(try await Self.cuts(of: changed, in: topic.id, client: client)) { $1 }
         if !cuts.isEmpty, (try? await client.require(.rewoundQueues)) == nil { (cuts, epochs) = ([:], nil) }
+    }
+
+    /// Has no entry for a partition without an unclean election.
+    static func cuts(of partitions: [PartitionInfo], in topic: TopicID, client: StormoClient) async throws(ClientError)
+        -> [UInt32: LogCuts]
+    {
+        let found = try await pipelined(partitions, inFlightMax: QueueLimits.requestsAtOnceMax) {
+            partition throws(ClientError) in
+            try await cuts(of: PartitionID(topic: topic, index: partition.index), client: client)
+        }
+        return Dictionary(uniqueKeysWithValues: zip(partitions.map(\.index), found)).compactMapValues(\.self)
     }
 
     /// Nil for a partition without an unclean election.

@@ -1,5 +1,5 @@
 import NIOCore
-import Wire
+package import Wire
 
 /// Decides whether a request goes on after a node has found no quorum for it, and has therefore done nothing.
 ///
@@ -37,6 +37,12 @@ extension ClientError {
 }
 
 extension StormoClient {
+    /// Whether gossip calls most members of the ring alive, but too few replicas of this key.
+    package func hasLostMajorityAlone(_ key: Key) -> Bool {
+        guard let cluster, let ring = cluster.ring, !cluster.isSeenAlone else { return false }
+        return ring.replicas(of: key.token).count { cluster.state(of: $0) == .alive } < ring.quorum
+    }
+
     /// Whether some keys can have a majority while others have none. A failed scan then says nothing about a single key.
     var mayLoseKeysInPart: Bool { cluster?.ring.map { $0.members.count > $0.replicas } ?? false }
 }

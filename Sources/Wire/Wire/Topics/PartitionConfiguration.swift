@@ -149,6 +149,7 @@ extension PartitionInfo {
         PartitionInfo(index: index, epoch: 0, primary: .none, replicas: [], inSync: [], extent: nil)
     }
 
+    /// Whether it was made by `unreadable(index:)`.
     package var isUnreadable: Bool { replicas.isEmpty && primary == .none }
 }
 

@@ -141,7 +141,7 @@ final class ClockCluster {
         guard var clock = hosts[index].clock else { return nil }
         let nowMs = hosts[index].monotonicMs
         if nowMs >= hosts[index].nextPollMs {
-            hosts[index].nextPollMs = nowMs + clock.pollIntervalMs
+            hosts[index].nextPollMs = nowMs + clock.pollIntervalMs(among: hosts.count - 1)
             for other in clock.choosePeersToPoll(among: hosts.indices.filter { $0 != index }.map(id)).map(\.index) {
                 guard let reading = hosts[other].clock?.reading(at: clocks(of: other)) else { continue }
                 clock.record(reading, of: id(other), sentMs: nowMs - delayMs(), receivedMs: nowMs + delayMs())

@@ -6,6 +6,8 @@ struct Outage {
     let cuts: [(Int, Int)]
     /// By node: the bits of the running nodes that it reaches, its own included.
     private var neighbours: [Int]
+    /// By node: the bits of the nodes that it reaches through others too.
+    private var components: [Int] = []
     /// The sets of nodes that all reach each other, as bits.
     private var cliques: [Int] = []
 
@@ -27,6 +29,11 @@ struct Outage {
             neighbours[a] &= ~(1 << b)
             neighbours[b] &= ~(1 << a)
         }
+        components = neighbours.map { [neighbours] direct in
+            var reached = direct
+            for _ in order { for node in order where reached & 1 << node != 0 { reached |= neighbours[node] } }
+            return reached
+        }
         cliques = (1..<1 << count).filter { [neighbours] bits in
             order.allSatisfy { bits & 1 << $0 == 0 || neighbours[$0] & bits == bits }
         }
@@ -41,10 +48,6 @@ struct Outage {
 
     /// Whether gossip, which any node passes on, gets from one node to another.
     func connects(_ a: Int, _ b: Int) -> Bool {
-        var reached = neighbours[a]
-        for _ in neighbours.indices {
-            for node in neighbours.indices where reached & 1 << node != 0 { reached |= neighbours[node] }
-        }
-        return reached & 1 << b != 0
+        components[a] & 1 << b != 0
     }
 }

@@ -24,6 +24,7 @@ final class OutageRun {
     private let scene: TransactionCluster
     private let outage: Outage
     private var topics: [TopicInfo] = []
+    private var hasBegun = false
     private var cluster: VirtualCluster { scene.cluster }
 
     init(seed: UInt64) {
@@ -80,11 +81,21 @@ final class OutageRun {
 
     private var running: [Int] { cluster.virtualNodes.indices.filter { cluster.virtualNodes[$0].isUp } }
 
+    /// Clients avoid a node that gossip has parted from a group of most nodes.
+    private func isDoubted(_ node: Int) -> Bool {
+        let all = cluster.virtualNodes.indices
+        return hasBegun
+            && running.contains { other in
+                !outage.connects(other, node) && 2 * all.count { outage.connects(other, $0) } > all.count
+            }
+    }
+
     private var changes: UInt64 {
         cluster.nodes.compactMap { $0?.counters }.reduce(0) { $0 + $1[.electionsWon] + $1[.inSyncChanges] }
     }
 
     private func beginOutage() {
+        hasBegun = true
         for node in outage.stopped { cluster.crash(node) }
         for (a, b) in outage.cuts {
             cluster.cut(a, b)
@@ -177,7 +188,9 @@ final class OutageRun {
         default: call.lastResponse = response
         }
         let message = call.partition.map { Message.describeTopics(DescribeTopics(name: $0.topic)) } ?? call.message
-        call.request = scene.send(message, to: call.nodes[call.turn % call.nodes.count])
+        let trusted = call.nodes.filter { !isDoubted($0) }
+        let nodes = trusted.isEmpty ? call.nodes : trusted
+        call.request = scene.send(message, to: nodes[call.turn % nodes.count])
         call.turn += 1
         return call
     }

@@ -161,7 +161,7 @@ public enum Message: Hashable, Sendable {
     /// One-way, once a second while the sender has no connection to a living node, and when that changes: its peers
     /// then choose primaries that reach enough replicas.
     indirect case linkReport(LinkReport)
-    /// Proposes the first ring.
+    /// Proposes the first ring, if the sender has the lowest id among its members.
     indirect case bootstrapRequest(BootstrapRequest)
     /// An initial member's durable vote.
     indirect case bootstrapVote(BootstrapVote)

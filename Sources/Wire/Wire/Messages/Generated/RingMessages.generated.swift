@@ -1,6 +1,7 @@
 // Generated from proto-spec/messages.json by proto-spec/generate.py. Do not edit.
 
-/// Proposes the first ring. It follows from the initial members alone, so all of them propose the same one.
+/// Proposes the first ring, if the sender has the lowest id among its members. Any other node without a ring
+/// sends one of itself alone, to ask for the ring in force.
 public struct BootstrapRequest: Hashable, Sendable {
     public var ring: Ring
 

@@ -1,0 +1,55 @@
+import Diagnosis
+import StormoClient
+import Testing
+import Wire
+
+/// What `status` says about the partitions of a cluster with many nodes.
+@Suite struct PlacementProblemsTests {
+    private func answers(zones: [String], dead: [UInt64] = []) -> ClusterAnswers {
+        let members = zones.indices.map { index in
+            RingMember(
+                id: NodeID(UInt64(index + 1)), name: "n\(index + 1)", address: "h:1", zone: zones[index],
+                virtualNodes: 4)
+        }
+        let infos = members.map { member in
+            MemberInfo(
+                identity: PeerIdentity(role: .node, id: member.id, name: member.name, incarnation: 1, address: "h:1"),
+                state: dead.contains(member.id.rawValue) ? .dead : .alive)
+        }
+        let ring = Ring(clusterID: .none, epoch: Epoch(1), replicationFactor: 3, members: members)
+        return ClusterAnswers(cluster: ClusterState(name: "c", answeredBy: NodeID(1), ring: ring, members: infos))
+    }
+
+    private func topic(_ name: String, on sets: [[UInt64]]) -> TopicInfo {
+        let partitions = sets.indices.map { index in
+            let replicas = sets[index].map { NodeID($0) }
+            return PartitionInfo(
+                index: UInt32(index), epoch: 1, primary: replicas[0], replicas: replicas, inSync: replicas,
+                extent: LogExtent(firstOffset: 0, highWatermark: 0, bytes: 0))
+        }
+        return TopicInfo(name: name, id: TopicID(1), configuration: TopicConfiguration(), partitions: partitions)
+    }
+
+    private func texts(_ kind: Problem.Kind, _ answers: ClusterAnswers) -> [String] {
+        ClusterDiagnosis(answers).problems.filter { $0.kind == kind }.map(\.text)
+    }
+
+    @Test func `only a partition that could be in more zones is reported`() {
+        let topics = [topic("t", on: [[1, 4, 5], [1, 2, 4]])]
+        var three = answers(zones: ["a", "a", "a", "b", "c"])
+        three.topics = .success(topics)
+        #expect(texts(.sharedZone, three) == ["the loss of one zone can stop t/1, whose replicas share zones"])
+        var two = answers(zones: ["a", "a", "a", "b", "b"])
+        two.topics = .success(topics)
+        #expect(texts(.sharedZone, two).isEmpty)
+    }
+
+    @Test func `unavailable topics are named although no listing succeeds`() {
+        var found = answers(zones: Array(repeating: "", count: 6), dead: [5, 6])
+        found.topics = .failure(.noQuorum("too few"))
+        found.survivingTopics = SurvivingTopics(
+            topics: [topic("fine", on: [[1, 2, 5]]), topic("part", on: [[1, 2, 3], [1, 5, 6]])], unreadable: ["lost"])
+        #expect(texts(.noData, found) == ["these topics and partitions are unavailable: lost, part/1"])
+        #expect(texts(.topicsUnknown, found).count == 1)
+    }
+}

@@ -1,0 +1,83 @@
+import Synchronization
+import Testing
+import Wire
+
+@testable import StormoClient
+
+/// What the client does when some nodes or some keys have no quorum.
+@Suite struct PartialOutageTests {
+    private static let key = SystemKeys.gateway.key("accounts")
+
+    /// Makes all nodes refuse the quorum reads of the keys that pass a test. With `survivor`, one replica of each still answers.
+    private func lose(in cluster: FakeCluster, survivor: Bool = true, _ isLost: @escaping @Sendable (Key) -> Bool) {
+        for node in cluster.nodes {
+            node.script { [refusal = node.refusal(.noQuorum)] message in
+                guard case .readRequest(let read) = message, isLost(read.key), read.consistency != .one || !survivor
+                else { return nil }
+                return .answer(refusal)
+            }
+        }
+    }
+
+    @Test func `a write without a quorum tries each replica once`() async throws {
+        let cluster = try await FakeCluster.start(5)
+        let replicas = try #require(cluster.ring).replicas(of: Key("a").token).compactMap(cluster.node)
+        func refuse(at node: FakeNode) {
+            node.script { [refusal = node.refusal(.noQuorum)] in $0.type == .writeRequest ? .answer(refusal) : nil }
+        }
+        try await cluster.withClient { client in
+            while await client.answeringNodes().count < 5 { await Task.yield() }
+            replicas.dropLast().forEach(refuse)
+            try await client.put(Key("a"), [1])
+            replicas.forEach(refuse)
+            for node in cluster.nodes { node.forgetReceived() }
+            await #expect(throws: ClientError.self) { try await client.put(Key("a"), [2]) }
+            #expect(cluster.nodes.flatMap(\.received).count { $0.type == .writeRequest } == 3)
+        }
+        await cluster.stop()
+    }
+
+    @Test func `copies stand in for a lost key, unless they may be outdated`() async throws {
+        let cluster = try await FakeCluster.start(5)
+        try await cluster.withClient({ $0.operationTimeoutMs = 500 }) { client in
+            func read() async -> [UInt8]? { try? await CopiedKey(Self.key).value(in: client) }
+            try await client.put(Self.key, [1])
+            try await CopiedKey(Self.key).updateCopies(in: client)
+            func isLost(copies: Int) -> @Sendable (Key) -> Bool {
+                { key in
+                    key == Self.key || (0..<copies).contains { key == SystemKeys.gateway.key("copy/\($0)/accounts") }
+                }
+            }
+            lose(in: cluster, survivor: false, isLost(copies: 3))
+            #expect(await read() == [1])
+            lose(in: cluster, isLost(copies: 4))
+            #expect(await read() == nil, "a later change may be on the four lost copies alone")
+            lose(in: cluster, isLost(copies: 0))
+            try await client.put(Self.key, [2])
+            #expect(await read() == nil, "a surviving replica has a change that was not copied")
+        }
+        await cluster.stop()
+    }
+
+    @Test func `a stored copy of version 1 is read under its own ring only`() async throws {
+        let cluster = try await FakeCluster.start(5)
+        try await cluster.withClient({ $0.operationTimeoutMs = 500 }) { client in
+            lose(in: cluster, survivor: false) { $0 == Self.key }
+            for (epoch, expected) in [(1, [7, 8]), (2, nil)] as [(UInt8, [UInt8]?)] {
+                let version: [UInt8] = [5, 0, 0, 0, 0, 0, 0, 0, 3, 0, 0, 0, 0, 0, 0, 0]
+                try await client.put(
+                    SystemKeys.gateway.key("copy/0/accounts"), [1, epoch, 0, 0, 0] + version + [1, 7, 8])
+                let found = try? await CopiedKey(Self.key).value(in: client)
+                #expect(found == expected)
+            }
+        }
+        await cluster.stop()
+    }
+
+    @Test func `a small ring stores no copies`() async throws {
+        let cluster = try await FakeCluster.start(3)
+        try await cluster.withClient { try await CopiedKey(Self.key).updateCopies(in: $0) }
+        #expect(cluster.store.state.withLock { $0.writes } == 0)
+        await cluster.stop()
+    }
+}
