@@ -84,6 +84,9 @@ extension NodeContext {
         return set.isQuorum(set.bits(peers.isConnected))
     }
 
+    /// Whether some partitions may have no quorum while others work.
+    var mayBePartlyDown: Bool { hasLostPeers && ring.map { $0.members.count > $0.replicas } == true }
+
     /// A quick test that spares a healthy cluster the lookups of replicas.
     var hasLostPeers: Bool {
         !links.missing.isEmpty || peers.connected.count < ring?.members.count ?? 0 || !links.dead.isEmpty

@@ -5,5 +5,5 @@ package enum LinkMutation: String, BreakableRule {
     // Elections.
     case strandedPrimaryStays, cutsUnreported, takesOverWithoutReach, handsOverAcrossCut
     // Requests.
-    case lostRegisterHidesTopic, coordinatorWaitsAcrossCut, holdsAtStrandedReplica
+    case lostRegisterHidesTopic, coordinatorWaitsAcrossCut, holdsAtStrandedReplica, proposesWithoutQuorum
 }

@@ -37,6 +37,8 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
     private var isDraining = false
     private var isStopped = false
     private var isTurnEndDue = false
+    private var arePeersUnsaved = false
+    private var nextMemberReviewMs: UInt64 = 0
 
     // Incoming connections by number.
     private(set) var channels: [ChannelID: Connection] = [:]
@@ -128,7 +130,12 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
     private func tickAll() {
         let nowMs = SystemClock.monotonicMs
         tickObserver()
-        noteSeeds()
+        if nowMs >= nextMemberReviewMs {
+            // Both compare every member with every other, so a large cluster does them less often.
+            nextMemberReviewMs = nowMs + UInt64(swim.members.count * swim.members.count / 8)
+            noteSeeds()
+            if arePeersUnsaved { rememberPeers() }
+        }
         tick()
         if nowMs >= nextMaintenanceMs, !isDraining {
             nextMaintenanceMs = nowMs + 50
@@ -183,6 +190,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
     func leave() {
         eventLoop.assertInEventLoop()
         isDraining = true
+        if arePeersUnsaved { rememberPeers() }
         // Whoever is to lead next is named before anybody has to find out.
         handle(.leaving)
         tick()
@@ -406,7 +414,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
             if previous == nil || member.state == .alive {
                 links.linkBulk(to: member.identity.id, at: member.identity.address, for: self)
             }
-            rememberPeers()
+            arePeersUnsaved = true
         }
         handle(.member(MemberInfo(identity: member.identity, state: member.state)))
         if hasStopped { handle(.peerStopped(member.identity.id)) }
@@ -432,6 +440,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
 
     /// Keeps the other nodes' addresses, so that a restart finds them when the seeds are gone.
     private func rememberPeers() {
+        arePeersUnsaved = false
         let previous = storage.fact(.peers) ?? []
         let addresses = KnownPeers.addresses(
             of: swim.members, besides: transport.identity.id, in: core.ring, previous: KnownPeers.decode(previous))

@@ -12,6 +12,10 @@ final class PeerLinks {
     private let eventLoop: any EventLoop
     private var bulk: [NodeID: PeerLink] = [:]
     private var control: [String: PeerLink] = [:]
+    private var hurried: [(link: PeerLink, untilMs: UInt64)] = []
+
+    private static let unpacedPeers = 12
+    private static let hurryPauseMsPerPeer: UInt64 = 200
 
     init(transport: TransportConfiguration, eventLoop: any EventLoop) {
         self.transport = transport
@@ -21,8 +25,19 @@ final class PeerLinks {
     /// A node that has connected, or was connected to, can be reached: its other links skip their pauses.
     func retry(_ peer: PeerIdentity) {
         guard peer.role == .node else { return }
-        retryControl(at: peer.address)
-        bulk[peer.id]?.tryNow()
+        hurry(control[peer.address])
+        hurry(bulk[peer.id])
+    }
+
+    /// Ends a link's pause, or begins its attempt again. The more peers there are, the more rarely: when many start together, slow
+    /// attempts are due to load, and repeating them adds to it.
+    private func hurry(_ link: PeerLink?) {
+        guard let link, link.connection == nil else { return }
+        let nowMs = SystemClock.monotonicMs
+        hurried.removeAll { $0.untilMs <= nowMs }
+        guard !hurried.contains(where: { $0.link === link }) else { return }
+        hurried.append((link, nowMs + Self.hurryPauseMsPerPeer * UInt64(max(0, bulk.count - Self.unpacedPeers))))
+        link.tryNow()
     }
 
     func stop() {
@@ -39,7 +54,7 @@ final class PeerLinks {
     func linkBulk(to node: NodeID, at address: String, for delegate: any ConnectionDelegate) {
         guard node != transport.identity.id else { return }
         if let link = bulk[node] {
-            guard link.address != address else { return link.tryNow() }
+            guard link.address != address else { return hurry(link) }
             link.stop()
         }
         let link = PeerLink(

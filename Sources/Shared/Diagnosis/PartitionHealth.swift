@@ -25,6 +25,9 @@ package struct PartitionHealth {
         var areMany: Bool { topics.values.reduce(0, +) > 1 }
     }
 
+    /// No listing can name them meanwhile, so the line may be long.
+    private static let unavailableNamedMax = 200
+
     private let cluster: ClusterState
     private let trailing: TrailingNodes
 
@@ -69,7 +72,10 @@ package struct PartitionHealth {
             let unknown = Problem(.topicsUnknown, "the topics are not known (\(error))", fix: fix)
             guard !lost.isEmpty else { return [unknown] }
             return [
-                Problem(.noData, "these topics and partitions are unavailable: \(PartitionNames.list(lost))", fix: fix),
+                Problem(
+                    .noData,
+                    "these topics and partitions are unavailable: \(PartitionNames.list(lost, namedMax: Self.unavailableNamedMax))",
+                    fix: fix),
                 unknown,
             ]
         }

@@ -17,17 +17,16 @@ struct SharedZones {
                 return Set(used).count < wanted
             }.map { "\(topic.name)/\($0.index)" }
         }
-        let text = "the loss of one zone can stop \(PartitionNames.list(partitions)), whose replicas share zones"
+        let text =
+            "the loss of one zone can stop \(PartitionNames.list(partitions, namedMax: 5)), whose replicas share zones"
         let fix = "the nodes move them by themselves while all of them run; keep every zone up until then"
         problems = partitions.isEmpty ? [] : [Problem(.sharedZone, text, fix: fix)]
     }
 }
 
 enum PartitionNames {
-    private static let namedMax = 20
-
     /// The first names, and how many follow.
-    static func list(_ names: [String]) -> String {
+    static func list(_ names: [String], namedMax: Int) -> String {
         names.prefix(namedMax).joined(separator: ", ")
             + (names.count > namedMax ? " and \(names.count - namedMax) more" : "")
     }

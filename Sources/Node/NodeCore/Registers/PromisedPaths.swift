@@ -139,6 +139,9 @@ extension RegisterCoordinator {
     /// Runs a conditional change on a ballot that is promised already; says whether there was one.
     mutating func runFast(_ operation: Operation, _ context: inout NodeContext) -> Bool {
         let key = operation.key
+        // Without a quorum a prepare is refused for certain, whereas an accept leaves the outcome unknown.
+        guard !context.hasLostPeers || context.isConnectedToQuorum(of: key) || LinkMutation.proposesWithoutQuorum.isOn
+        else { return false }
         guard !collisions.isHot(key, nowMs: context.nowMs), let path = promisedPaths.take(key) else { return false }
         // The other replicas have probably raised their floors too, and would refuse the ballot.
         guard !path.isOutdated(for: operation.goal), path.ballot > context.promises.floor else { return false }

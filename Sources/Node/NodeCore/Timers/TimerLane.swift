@@ -188,7 +188,9 @@ struct TimerLane {
     mutating func endRound(failure: ErrorMessage?, hadConflict: Bool, _ context: NodeContext) {
         self.failure = failure
         let limits = context.limits.timers
-        halvings = failure == nil ? max(halvings - 1, 0) : min(halvings + 1, 6)
+        // Smaller rounds would hold only the timers of an unavailable partition, which are the oldest.
+        let isOutage = failure?.code == .noQuorum && context.mayBePartlyDown
+        halvings = failure == nil || isOutage ? max(halvings - 1, 0) : min(halvings + 1, 6)
         if hadConflict || failure != nil {
             (isTakingOver, free, held) = (false, Stall(), Stall())
             // A conflict may only be a cancellation, and many of those must not add up to seconds.
@@ -204,7 +206,7 @@ struct TimerLane {
         }
         let pauses = limits.retryPauseMs
         pausedUntilMs = context.nowMs + min(pauses.lowerBound << min(failures, 16), pauses.upperBound)
-        (pageKeys, failures) = (0, failures + 1)
+        (pageKeys, failures) = (isOutage ? pageKeys : 0, failures + 1)
     }
 
     private mutating func choose(among entries: [Entry], _ context: NodeContext) -> [Entry] {

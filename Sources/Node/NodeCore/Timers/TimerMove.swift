@@ -17,13 +17,19 @@ struct TimerMove {
     static func moves(of timers: [DueTimer], to topic: TopicRegister, _ context: inout NodeContext) throws(WireError)
         -> [TimerMove]
     {
-        var moves = [TimerMove()]
+        var moves: [TimerMove] = []
         let (spread, nowMs) = (context.random.next() >> 1, context.timeOfDayMs)
-        for timer in timers {
-            while true {
-                let last = moves.count - 1
-                if try moves[last].add(timer, topic.configuration, spread: spread + UInt64(last), nowMs) { break }
-                moves.append(TimerMove())
+        // A transaction fails with any of its partitions, so during an outage each partition gets its own.
+        let isSplit = context.mayBePartlyDown
+        let groups = Dictionary(grouping: timers) { isSplit ? $0.partition(in: topic.configuration) : nil }
+        for (_, group) in groups.sorted(by: { $0.key ?? .max < $1.key ?? .max }) {
+            moves.append(TimerMove())
+            for timer in group {
+                while true {
+                    let last = moves.count - 1
+                    if try moves[last].add(timer, topic.configuration, spread: spread + UInt64(last), nowMs) { break }
+                    moves.append(TimerMove())
+                }
             }
         }
         return moves
@@ -48,8 +54,7 @@ struct TimerMove {
         throws(WireError) -> Bool
     {
         func route(_ record: Record, to partition: UInt32?) -> UInt32 {
-            let number = partition.map { UInt64($0) } ?? record.key.map { XXH64.hash($0) } ?? spread
-            return UInt32(number % UInt64(max(1, topic.partitions)))
+            record.partition(named: partition, in: topic) ?? UInt32(spread % UInt64(max(1, topic.partitions)))
         }
         let check = Transact.Check(key: timer.key, kind: .version, version: timer.version)
         switch timer.content {
@@ -79,5 +84,19 @@ struct TimerMove {
             counts[.delayedRecordsAppended] += 1
         }
         return true
+    }
+}
+
+extension DueTimer {
+    /// Nil for a schedule, and for a record that may go to any partition.
+    fileprivate func partition(in topic: TopicConfiguration) -> UInt32? {
+        guard case .record(_, _, let waiting) = content else { return nil }
+        return waiting.record.partition(named: waiting.partition, in: topic)
+    }
+}
+
+extension Record {
+    fileprivate func partition(named: UInt32?, in topic: TopicConfiguration) -> UInt32? {
+        (named.map { UInt64($0) } ?? key.map { XXH64.hash($0) }).map { UInt32($0 % UInt64(max(1, topic.partitions))) }
     }
 }

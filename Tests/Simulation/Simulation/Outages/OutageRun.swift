@@ -111,7 +111,7 @@ final class OutageRun {
         for (a, b) in outage.cuts { cluster.disconnect(a, b) }
     }
 
-    /// A put, a publish and a transaction for each partition, as far as the replica sets of their data pass a test.
+    /// Puts, a publish and a transaction for each partition, as far as the replica sets of their data pass a test.
     private func calls(hasTransactions: Bool = true, where isUsable: ([[NodeID]]) -> Bool) -> [Call] {
         guard let ring = cluster.newestRing,
             let batch = try? RecordBatch(records: [Record(key: nil, value: [1], timestampMs: 1)])
@@ -131,6 +131,15 @@ final class OutageRun {
                 if isUsable([replicas(keys[0])]) {
                     let nodes = replicas(keys[0]).map(\.index).filter(running.contains)
                     calls.append(Call(name: "a put", message: .put(1, to: keys[0]), partition: nil, nodes: nodes))
+                }
+                let counter = Key("counter-\(label)")
+                if isUsable([replicas(counter)]) {
+                    let found = cluster.stores.compactMap { $0.registers[counter]?.accepted?.cell.version }.max()
+                    let change = RegisterChange.put(
+                        value: [1], ttlMs: nil, condition: found.map { .version($0) } ?? .absent)
+                    let message = Message.writeRequest(WriteRequest(key: counter, consistency: .serial, change: change))
+                    let nodes = replicas(counter).map(\.index).filter(running.contains)
+                    calls.append(Call(name: "a conditional put", message: message, partition: nil, nodes: nodes))
                 }
                 if isUsable(log) {
                     let message = Message.produce(Produce(partition: id, batch: batch))
@@ -177,6 +186,10 @@ final class OutageRun {
     private func advance(_ call: Call, after response: Message?) -> Call? {
         var call = call
         switch (response, call.partition) {
+        case (.error(let error)?, _) where error.code == .outcomeUnknown && call.message.type == .writeRequest:
+            // A client does not repeat such a write, so the call stays unfinished.
+            call.lastResponse = response
+            return call
         case (.writeAnswer?, _), (.produced?, _), (.transacted?, _): return nil
         case (.topics(let described)?, let (_, index)?):
             if let primary = described.topics.first?.partitions[index].primary, primary != .none,
