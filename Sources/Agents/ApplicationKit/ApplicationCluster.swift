@@ -32,10 +32,11 @@ package protocol ApplicationCluster: KeyStore {
     func group(_ name: String) async throws(ClientError) -> GroupState?
     /// Makes a topic when it does not exist.
     func ensureTopic(_ name: String, _ configuration: TopicConfiguration) async throws(ClientError)
-    /// Hands over every record that comes to a topic from now on, one partition's at a time and in order, until the
-    /// task is cancelled.
+    /// Hands over every record that comes to a topic after a mark, or without one from now on, one partition's at a time and in
+    /// order, until the task is cancelled.
     func follow(
-        _ topic: String, logger: Logger, _ handle: @escaping @Sendable ([PositionedRecord]) async throws -> Void
+        _ topic: String, from mark: TopicMark?, logger: Logger,
+        _ handle: @escaping @Sendable ([PositionedRecord]) async throws -> Void
     ) async throws
     /// Does a piece of work as a part of a trace.
     func traced<Result, Failure: Error>(
@@ -76,11 +77,14 @@ extension StormoClient: ApplicationCluster {
         _ = try await topic(name, creating: configuration.replicated(asIn: cluster))
     }
 
-    /// See `ApplicationCluster`: reads from the end on, without a group.
+    /// See `ApplicationCluster`: reads without a group.
     package func follow(
-        _ topic: String, logger: Logger, _ handle: @escaping @Sendable ([PositionedRecord]) async throws -> Void
+        _ topic: String, from mark: TopicMark?, logger: Logger,
+        _ handle: @escaping @Sendable ([PositionedRecord]) async throws -> Void
     ) async throws {
-        try await TopicTail(client: self, topic: topic, logger: logger).run(start: .latest) { records, _ in
+        let positions = Dictionary(uniqueKeysWithValues: zip(UInt32(0)..., mark?.offsets ?? []))
+        let tail = TopicTail(client: self, topic: topic, logger: logger)
+        try await tail.run(from: positions, start: .latest) { records, _ in
             try await handle(records)
         }
     }

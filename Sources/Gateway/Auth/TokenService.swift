@@ -55,7 +55,10 @@ actor TokenService {
             ).signed(with: key)
         }
         var text = draw()
-        for _ in 0..<Self.redrawsMax where store.isOutOfReach(Self.digest(text)) { text = draw() }
+        for _ in 0..<Self.redrawsMax {
+            guard store.isOutOfReach(Self.digest(text)) else { break }
+            text = draw()
+        }
         return text
     }
 
@@ -76,12 +79,15 @@ actor TokenService {
             remembered[text] = nil
             return nil
         }
-        let isStored = try? await store.isEnded(Self.digest(text))
-        if isStored == nil, store.isOutOfReach(Self.digest(text)) {
-            remembered[text] = remembered[text].flatMap { $0.isEnded ? $0 : nil }
-            return nil
+        var isStored = false
+        do { isStored = try await store.isEnded(Self.digest(text)) } catch {
+            // Gossip knows stopped nodes, and only the read finds cut links.
+            if store.isOutOfReach(Self.digest(text)) || error.lacksQuorum && store.worksInPart {
+                remembered[text] = remembered[text].flatMap { $0.isEnded ? $0 : nil }
+                return nil
+            }
         }
-        let isEnded = isStored == true || remembered[text]?.isEnded == true
+        let isEnded = isStored || remembered[text]?.isEnded == true
         if remembered.count >= rememberedMax, remembered[text] == nil { remembered.removeAll(keepingCapacity: true) }
         remembered[text] = Checked(token: token, isEnded: isEnded, atMs: SystemClock.monotonicMs)
         return isEnded ? nil : token

@@ -197,7 +197,10 @@ final class Exchange {
             response = try result.get()
             try head.headers.readCondition?.check(response)
             response.memory = try reserveMemory(bytes: response.body.count)
-        } catch { response = sqs?.refusal(error, record) ?? pipeline.refusal(error, record) }
+        } catch {
+            response = sqs?.refusal(error, record) ?? pipeline.refusal(error, record)
+            if pipeline.mayPassWithFreshKey(error, head.headers) { response.headers[.retryAfter] = "0" }
+        }
         allowance?.release()
         if let audited {
             let isReplayed = response.headers.contains(.idempotencyReplayed)

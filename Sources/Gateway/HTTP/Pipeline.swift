@@ -266,6 +266,12 @@ final class Pipeline: Sendable {
 
     // MARK: The end of a request
 
+    /// Whether the client generates another idempotency key for its next attempt, and that key's replicas may have a majority.
+    func mayPassWithFreshKey(_ error: any Error, _ headers: RequestHeaders) -> Bool {
+        ClaimScope(header: headers.fields[.idempotencyScope]) == .retries && Self.problem(of: error).code == "no_quorum"
+            && client.worksInPart
+    }
+
     /// The answer for whatever went wrong.
     func refusal(_ error: any Error, _ record: RequestRecord) -> Response {
         let problem = Self.problem(of: error)

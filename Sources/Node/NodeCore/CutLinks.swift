@@ -84,6 +84,9 @@ extension NodeContext {
         return set.isQuorum(set.bits(peers.isConnected))
     }
 
+    /// The same as `!isConnectedToQuorum`, without the lookup of replicas in a healthy cluster.
+    func hasLostQuorum(of key: @autoclosure () -> Key) -> Bool { hasLostPeers && !isConnectedToQuorum(of: key()) }
+
     /// Whether some partitions may have no quorum while others work.
     var mayBePartlyDown: Bool { hasLostPeers && ring.map { $0.members.count > $0.replicas } == true }
 
@@ -95,7 +98,7 @@ extension NodeContext {
     /// Whether this node has too few connections to a key's replicas, while it is otherwise part of a working cluster. Another node
     /// may then do better at once, or none can. A node that has lost most members may be connected again in a moment.
     func isOutOfReach(_ key: Key) -> Bool {
-        guard hasLostPeers, let ring, !isConnectedToQuorum(of: key) else { return false }
+        guard hasLostQuorum(of: key), let ring else { return false }
         return links.hasCuts(at: identity.id)
             || 2 * ring.members.count { peers.isConnected($0.id) } > ring.members.count
     }

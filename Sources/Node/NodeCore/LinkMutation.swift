@@ -6,4 +6,5 @@ package enum LinkMutation: String, BreakableRule {
     case strandedPrimaryStays, cutsUnreported, takesOverWithoutReach, handsOverAcrossCut
     // Requests.
     case lostRegisterHidesTopic, coordinatorWaitsAcrossCut, holdsAtStrandedReplica, proposesWithoutQuorum
+    case timerWaitsAcrossCut
 }

@@ -63,11 +63,15 @@ package struct PartitionHealth {
 
     /// At most one line for each kind of trouble, the worst first.
     func problems(_ answers: ClusterAnswers, _ labels: NodeLabels) -> [Problem] {
+        // A member that runs behind a closed port is not to be started.
+        let unreached = OneWayNodes(answers).nodes.union(answers.reachedFromHere)
         let topics: [TopicInfo]
         do throws(ClientError) { topics = try answers.topics.get() } catch {
             let missing = cluster.ringMembers.filter { !isAlive($0.id) }
             let down = missing.map { labels[$0.id] }.sorted().joined(separator: " and ")
-            let fix = missing.first.map { "\(down): \(Problem.start($0))" } ?? "ask again in a moment"
+            let fix =
+                missing.first { !unreached.contains($0.id) }.map { "\(down): \(Problem.start($0))" }
+                ?? (missing.isEmpty ? "ask again in a moment" : "let the other nodes reach \(down)")
             let lost = answers.survivingTopics.map(unavailable) ?? []
             let unknown = Problem(.topicsUnknown, "the topics are not known (\(error))", fix: fix)
             guard !lost.isEmpty else { return [unknown] }
@@ -108,12 +112,16 @@ package struct PartitionHealth {
             return names.count < 2
                 ? names.joined() : names.dropLast().joined(separator: ", ") + " \(word) " + (names.last ?? "")
         }
+        func revive(_ affected: Affected) -> String {
+            let runs = !affected.nodes.isEmpty && affected.nodes.isSubset(of: unreached)
+            return (runs ? "let the other nodes reach " : "start ") + names(affected, "or")
+        }
         var problems: [Problem] = []
         if !lost.isEmpty {
             problems.append(
                 Problem(
                     .noData, "\(lost.words) cannot be used",
-                    fix: "start \(names(lost, "or")), which had all records; if lost, see 'stormo topic elect --help'"
+                    fix: "\(revive(lost)), which had all records; if lost, see 'stormo topic elect --help'"
                 ))
         }
         if !electing.isEmpty {
@@ -130,7 +138,7 @@ package struct PartitionHealth {
                 Problem(
                     .notWritable,
                     "\(notWritable.words) \(notWritable.areMany ? "take" : "takes") no records, too few replicas are in sync",
-                    fix: "start \(names(notWritable, "or"))"
+                    fix: revive(notWritable)
                 ))
         }
         if !unknown.isEmpty {
@@ -146,11 +154,11 @@ package struct PartitionHealth {
             let full = behind.nodes.filter { answers.statistic(.storageReadOnly, of: $0) > 0 }
             var action = "catching up, ask again in a moment"
             var isPassing = false
-            if !down.isEmpty {
+            if !down.isSubset(of: unreached) {
                 action = "they catch up by themselves once it runs"
             } else if !full.isEmpty {
                 action = "they catch up by themselves once its disk takes writes"
-            } else if !ConnectionMatrix(answers, labels).problems.isEmpty {
+            } else if !down.isEmpty || !ConnectionMatrix(answers, labels).problems.isEmpty {
                 action = "they catch up by themselves once the nodes reach each other"
             } else {
                 isPassing = true

@@ -15,6 +15,9 @@ final class SessionsInMemory: SessionStore {
     let stored: [UInt8]
     /// The first digits of the digests whose keys have no majority.
     let lostDigits = Mutex("")
+    /// Whether no read finds a quorum, although gossip reports no lost key.
+    let isCut = Mutex(false)
+    let hasMostNodes = Mutex(true)
     private let ended = Mutex<Set<String>>([])
 
     init(key: UInt8 = 1) { stored = [UInt8](repeating: key, count: 32) }
@@ -26,9 +29,11 @@ final class SessionsInMemory: SessionStore {
     }
 
     func isEnded(_ digest: String) throws(ClientError) -> Bool {
-        if isOutOfReach(digest) { throw .noQuorum("lost") }
+        if isOutOfReach(digest) || isCut.withLock({ $0 }) { throw .noQuorum("lost") }
         return ended.withLock { $0.contains(digest) }
     }
+
+    var worksInPart: Bool { hasMostNodes.withLock { $0 } }
 
     func isOutOfReach(_ digest: String) -> Bool { lostDigits.withLock { $0.contains(digest.prefix(1)) } }
     func end(_ digest: String, forMs: UInt64) { ended.withLock { _ = $0.insert(digest) } }
@@ -82,6 +87,16 @@ struct CredentialTests {
         #expect(try await service.session(in: session) != nil)
         store.lostDigits.withLock { $0 = "012345" }
         for _ in 0..<20 { #expect(try await service.session(in: service.issue(to: ada)) != nil) }
+    }
+
+    @Test func `a session whose sign-out is behind cut links is refused, unless most nodes are down`() async throws {
+        let store = SessionsInMemory()
+        let service = gateway(store)
+        let session = try await service.issue(to: user())
+        store.isCut.withLock { $0 = true }
+        #expect(try await service.session(in: session) == nil)
+        store.hasMostNodes.withLock { $0 = false }
+        #expect(try await service.session(in: session) != nil)
     }
 
     @Test func `a rotation overlaps, but never beyond the old expiry or a rotation without overlap`() throws {

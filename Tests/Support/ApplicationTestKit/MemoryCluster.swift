@@ -284,10 +284,18 @@ package final class MemoryCluster: ApplicationCluster {
     }
 
     package func follow(
-        _ topic: String, logger: Logger, _ handle: @escaping @Sendable ([PositionedRecord]) async throws -> Void
+        _ topic: String, from mark: TopicMark?, logger: Logger,
+        _ handle: @escaping @Sendable ([PositionedRecord]) async throws -> Void
     ) async throws {
         let (records, writer) = AsyncStream<PositionedRecord>.makeStream()
-        state.withLock { $0.followers[topic, default: []].append(writer) }
+        state.withLock { state in
+            for (offset, record) in (state.topics[topic] ?? []).enumerated()
+            where Offset(offset) >= mark?.offsets.first ?? .max {
+                writer.yield(
+                    PositionedRecord(position: RecordPosition(partition: 0, offset: Offset(offset)), record: record))
+            }
+            state.followers[topic, default: []].append(writer)
+        }
         for await record in records { try await handle([record]) }
     }
 }

@@ -37,6 +37,19 @@ import Wire
         await cluster.stop()
     }
 
+    @Test func `a delayed record is postponed only while its key is lost`() throws {
+        let publish = Transaction.Publish("t", Record(value: "1"), due: .after(ms: 1_000))
+        let delayed = DelayedWrites(of: Transaction(records: Array(repeating: publish, count: 50)), idempotency: nil)
+        func keys(_ isLost: (Key) -> Bool) throws -> [Key] {
+            try delayed.writes(nowMs: 5_000, leads: LeadHistory(), pointers: [:], isLost: isLost).map(\.key)
+        }
+        func isLost(_ key: Key) -> Bool { key.token.isMultiple(of: 4) }
+        let (wanted, chosen) = (try keys { _ in false }, try keys(isLost))
+        #expect(!chosen.contains(where: isLost))
+        #expect(zip(wanted, chosen).allSatisfy { isLost($0) ? $0 < $1 : $0 == $1 })
+        #expect(try keys { _ in true } == wanted)
+    }
+
     @Test func `copies stand in for a lost key, unless they may be outdated`() async throws {
         let cluster = try await FakeCluster.start(5)
         try await cluster.withClient({ $0.operationTimeoutMs = 500 }) { client in

@@ -88,10 +88,15 @@ package final class Dispatcher<Cluster: ApplicationCluster>: Service {
         state.withLock {
             $0 = DispatcherState(settings: store.rules, city: city, limits: configuration.limits)
         }
+        // The mark precedes the first listing, so each order is in one or the other. Without it, some wait for the next listing.
+        let orders = try? await store.endOfOrders()
         await withDiscardingTaskGroup { group in
             for topic in [FleetNames.deliveryRequests, FleetNames.droneUpdates, FleetNames.deliveryStatus] {
                 group.addTask {
-                    await self.store.follow(topic, pausesMs: self.configuration.pauseMs) { self.take($0, topic: topic) }
+                    let mark = topic == FleetNames.deliveryRequests ? orders : nil
+                    await self.store.follow(topic, from: mark, pausesMs: self.configuration.pauseMs) {
+                        self.take($0, topic: topic)
+                    }
                 }
             }
             group.addTask { await self.keepLease() }

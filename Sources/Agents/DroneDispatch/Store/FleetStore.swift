@@ -140,9 +140,12 @@ package final class FleetStore<Cluster: ApplicationCluster>: Sendable {
     }
 
     /// Passes each new record of a topic to `handle`, except those of this store's publisher, until the task is cancelled.
-    func follow(_ topic: String, pausesMs: ClosedRange<UInt64>, _ handle: @escaping @Sendable (Record) -> Void) async {
+    func follow(
+        _ topic: String, from mark: TopicMark? = nil, pausesMs: ClosedRange<UInt64>,
+        _ handle: @escaping @Sendable (Record) -> Void
+    ) async {
         try? await untilReachable(pausesMs: pausesMs, logger) {
-            try await cluster.follow(topic, logger: logger) { records in
+            try await cluster.follow(topic, from: mark, logger: logger) { records in
                 for entry in records
                 where FleetEvent.header(FleetEvent.publisherHeader, of: entry.record) != self.publisher {
                     handle(entry.record)

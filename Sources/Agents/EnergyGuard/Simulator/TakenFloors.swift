@@ -33,7 +33,7 @@ final class TakenFloors: Sendable {
     func watch() async throws {
         guard !floors.isEmpty else { return }
         try await untilReachable(pausesMs: store.settings.pausesMs, logger) {
-            try await store.cluster.follow(EnergyTopics.readings, logger: logger) { [self] records in
+            try await store.cluster.follow(EnergyTopics.readings, from: nil, logger: logger) { [self] records in
                 add(
                     records.filter { !$0.record.isSimulated }.compactMap {
                         try? IngestPlan.reading(

@@ -44,7 +44,7 @@ extension PartitionReplicas {
             return restOnPreferred(partition, primary, &context)
         }
         // Without a quorum the change would fail at once, time and again.
-        if context.hasLostPeers, !context.isConnectedToQuorum(of: PartitionConfiguration.key(partition.id)) { return }
+        if context.hasLostQuorum(of: PartitionConfiguration.key(partition.id)) { return }
         guard acquireTurn(for: partition, primary.isReady ? .background : .requested, context) else { return }
         propose(partition, primary, configuration, &context)
     }

@@ -140,7 +140,7 @@ extension RegisterCoordinator {
     mutating func runFast(_ operation: Operation, _ context: inout NodeContext) -> Bool {
         let key = operation.key
         // Without a quorum a prepare is refused for certain, whereas an accept leaves the outcome unknown.
-        guard !context.hasLostPeers || context.isConnectedToQuorum(of: key) || LinkMutation.proposesWithoutQuorum.isOn
+        guard !context.hasLostQuorum(of: key) || LinkMutation.proposesWithoutQuorum.isOn
         else { return false }
         guard !collisions.isHot(key, nowMs: context.nowMs), let path = promisedPaths.take(key) else { return false }
         // The other replicas have probably raised their floors too, and would refuse the ballot.

@@ -13,23 +13,17 @@ struct TimerMove {
     /// What a commit adds to the node's counters.
     private(set) var counts = CounterTable<TimerCounter>()
 
-    /// Packs timers into as few transactions as the limits allow. In each, the records without a key share one partition.
-    static func moves(of timers: [DueTimer], to topic: TopicRegister, _ context: inout NodeContext) throws(WireError)
-        -> [TimerMove]
-    {
-        var moves: [TimerMove] = []
-        let (spread, nowMs) = (context.random.next() >> 1, context.timeOfDayMs)
-        // A transaction fails with any of its partitions, so during an outage each partition gets its own.
-        let isSplit = context.mayBePartlyDown
-        let groups = Dictionary(grouping: timers) { isSplit ? $0.partition(in: topic.configuration) : nil }
-        for (_, group) in groups.sorted(by: { $0.key ?? .max < $1.key ?? .max }) {
-            moves.append(TimerMove())
-            for timer in group {
-                while true {
-                    let last = moves.count - 1
-                    if try moves[last].add(timer, topic.configuration, spread: spread + UInt64(last), nowMs) { break }
-                    moves.append(TimerMove())
-                }
+    /// Packs timers into as few transactions as the limits allow. The records without a key share one partition in each, which
+    /// `spread` selects by the transaction's number.
+    static func moves(
+        of timers: [DueTimer], to topic: TopicConfiguration, nowMs: UInt64, spread: (Int) -> UInt64
+    ) throws(WireError) -> [TimerMove] {
+        var moves = [TimerMove()]
+        for timer in timers {
+            while true {
+                let last = moves.count - 1
+                if try moves[last].add(timer, topic, spread: spread(last), nowMs) { break }
+                moves.append(TimerMove())
             }
         }
         return moves
@@ -53,16 +47,14 @@ struct TimerMove {
     private mutating func add(_ timer: DueTimer, _ topic: TopicConfiguration, spread: UInt64, _ nowMs: UInt64)
         throws(WireError) -> Bool
     {
-        func route(_ record: Record, to partition: UInt32?) -> UInt32 {
-            record.partition(named: partition, in: topic) ?? UInt32(spread % UInt64(max(1, topic.partitions)))
-        }
+        let partition = timer.partition(in: topic, spread: spread)
         let check = Transact.Check(key: timer.key, kind: .version, version: timer.version)
         switch timer.content {
         case .schedule(var schedule):
             let (fired, hasSkipped) = schedule.fire(atMs: nowMs)
             checks.append(check)
             writes.append(.init(key: timer.key, kind: .put, value: try schedule.encoded()))
-            for record in fired { records[route(record, to: nil), default: []].append(record) }
+            for record in fired { records[partition, default: []].append(record) }
             counts[.scheduleRecordsAppended] += UInt64(fired.count)
             counts[.scheduleSkips] += hasSkipped ? 1 : 0
         case .record(let id, let dueMs, let waiting):
@@ -80,7 +72,7 @@ struct TimerMove {
                 if !writes.contains(where: { $0.key == deletion.key }) { writes.append(deletion) }
             }
             if TimerMutation.retentionCountsDelay.isOn, waiting.record.timestampMs + topic.retentionMs < nowMs { break }
-            records[route(waiting.record, to: waiting.partition), default: []].append(waiting.record)
+            records[partition, default: []].append(waiting.record)
             counts[.delayedRecordsAppended] += 1
         }
         return true
@@ -88,15 +80,14 @@ struct TimerMove {
 }
 
 extension DueTimer {
-    /// Nil for a schedule, and for a record that may go to any partition.
-    fileprivate func partition(in topic: TopicConfiguration) -> UInt32? {
-        guard case .record(_, _, let waiting) = content else { return nil }
-        return waiting.record.partition(named: waiting.partition, in: topic)
-    }
-}
-
-extension Record {
-    fileprivate func partition(named: UInt32?, in topic: TopicConfiguration) -> UInt32? {
-        (named.map { UInt64($0) } ?? key.map { XXH64.hash($0) }).map { UInt32($0 % UInt64(max(1, topic.partitions))) }
+    /// The partition of its records. `spread` selects it if they have no key and name none.
+    func partition(in topic: TopicConfiguration, spread: UInt64) -> UInt32 {
+        let (named, key): (UInt32?, [UInt8]?) =
+            switch content {
+            case .record(_, _, let waiting): (waiting.partition, waiting.record.key)
+            case .schedule(let schedule): (nil, schedule.record.key)
+            }
+        let number = named.map { UInt64($0) } ?? key.map { XXH64.hash($0) } ?? spread
+        return UInt32(number % UInt64(max(1, topic.partitions)))
     }
 }

@@ -7,6 +7,7 @@ struct TimerRound {
         case topic
         case pause
         case restore
+        case primary(UInt32)
         case move(Int)
         case dropReplaced
     }
@@ -23,6 +24,10 @@ struct TimerRound {
     private var pauses: [TimerPause] = []
     /// Why it is unknown whether the whole cluster is being restored.
     private var restoreDoubt: ErrorMessage?
+    /// Selects the partition of the records without a key; nil until the topic is known to take records.
+    private var spread: UInt64?
+    /// By partition. They are read only while this node has cut links.
+    private var primaries: [UInt32: NodeID] = [:]
     private var moves: [TimerMove] = []
     private var outstanding = 0
 
@@ -42,13 +47,20 @@ struct TimerRound {
         _ context: inout NodeContext
     ) {
         outstanding -= 1
-        if case .restore = step { restoreDoubt = result.error } else { failure = failure ?? result.error }
+        switch step {
+        case .restore: restoreDoubt = result.error
+        // Only that partition's transaction fails for it.
+        case .primary: break
+        default: failure = failure ?? result.error
+        }
         switch (step, result) {
         case (.topic, .read(let found)):
             topic = found?.cell.value(atMs: 0).flatMap { TopicRegister($0) }
             if topic == nil { failure = ErrorMessage(code: .unknownTopic, detail: "the topic does not exist") }
         case (.pause, .read(let found?)), (.restore, .read(let found?)):
             if case .value(let bytes) = found.cell.content { pauses.append(TimerPause(bytes)) }
+        case (.primary(let index), .read(let found)):
+            primaries[index] = PartitionConfiguration(in: found?.cell)?.primary
         case (.move(let index), _):
             guard case .transacted(let outcome)? = result.response else { break }
             if outcome.failures.isEmpty { counters.add(moves[index].counts) }
@@ -61,10 +73,11 @@ struct TimerRound {
             }
         default: break
         }
-        if isOver, failure == nil, let topic = topic.take() { move(to: topic, &context) }
+        if isOver, failure == nil, spread == nil, let topic { prepareMoves(to: topic, &context) }
+        if isOver, failure == nil, let spread, let topic = topic.take() { move(to: topic, spread: spread, &context) }
     }
 
-    private mutating func move(to topic: TopicRegister, _ context: inout NodeContext) {
+    private mutating func prepareMoves(to topic: TopicRegister, _ context: inout NodeContext) {
         // All timers share that one key, so its loss holds back only the topics that a restore may still be filling.
         if let restoreDoubt, topic.origin?.isOlder(thanMs: Self.restoreEndMs, nowMs: context.wallMs) == false {
             failure = restoreDoubt
@@ -74,11 +87,34 @@ struct TimerRound {
             failure = ErrorMessage(code: .notReady, detail: "a restore from a backup is not finished")
             return
         }
+        let spread = context.random.next() >> 1
+        self.spread = spread
+        guard context.mayBePartlyDown, context.links.hasCuts(at: context.identity.id) else { return }
+        for index in Set(timers.map { $0.partition(in: topic.configuration, spread: spread) }).sorted() {
+            context.readConfiguration(of: PartitionID(topic: topic.id, index: index), for: expect(.primary(index)))
+        }
+    }
+
+    private mutating func move(to topic: TopicRegister, spread: UInt64, _ context: inout NodeContext) {
+        let (own, isSplit) = (context.identity.id, context.mayBePartlyDown)
+        let groups = Dictionary(grouping: timers) { timer -> TimerRoute in
+            guard isSplit else { return TimerRoute(partition: 0, coordinator: own) }
+            let index = timer.partition(in: topic.configuration, spread: spread)
+            let coordinator = primaries[index].map {
+                context.coordinator(of: timer, in: PartitionID(topic: topic.id, index: index), ledBy: $0)
+            }
+            return TimerRoute(partition: index, coordinator: coordinator ?? own)
+        }
         do throws(WireError) {
-            moves = try TimerMove.moves(of: timers, to: topic, &context)
-            for (index, move) in moves.enumerated() {
-                let request = try move.request(to: topic.id)
-                context.call(context.identity.id, .transact(request), about: lane, for: expect(.move(index)))
+            for (route, group) in groups.sorted(by: { $0.key < $1.key }) {
+                let packed = try TimerMove.moves(of: group, to: topic.configuration, nowMs: context.timeOfDayMs) {
+                    isSplit ? spread : spread + UInt64($0)
+                }
+                for move in packed {
+                    let request = try move.request(to: topic.id)
+                    context.call(route.coordinator, .transact(request), about: lane, for: expect(.move(moves.count)))
+                    moves.append(move)
+                }
             }
         } catch { failure = ErrorMessage(code: .internalError, detail: "\(error)") }
     }

@@ -38,7 +38,7 @@ struct SlotPool {
     mutating func grant(_ context: inout NodeContext) -> (request: UInt64, slot: Slot, attempt: Ballot)? {
         guard hasWaiting else { return nil }
         // A commit that reaches too few replicas would have an unknown outcome.
-        while context.hasLostPeers, let slot = free.last, !context.isConnectedToQuorum(of: slot.key) {
+        while let slot = free.last, context.hasLostQuorum(of: slot.key) {
             putBackUnknown(free.removeLast().number)
         }
         guard free.isEmpty else { return context.freshBallot().map { (waiting.removeFirst(), free.removeLast(), $0) } }

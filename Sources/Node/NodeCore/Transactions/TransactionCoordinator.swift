@@ -147,8 +147,8 @@ struct TransactionCoordinator {
     private mutating func begin(_ request: Request, _ context: inout NodeContext) {
         if let replay = request.replay { return finish(request, replay, &context) }
         let partitions = request.body.batches.map(\.partition)
-        if let key = request.keys.all.first(where: context.isOutOfReach)
-            ?? partitions.lazy.map(DeferredKeys.barrier).first(where: context.isOutOfReach),
+        if context.hasLostPeers,
+            let key = (request.keys.all + partitions.map(DeferredKeys.barrier)).first(where: context.isOutOfReach),
             !LinkMutation.coordinatorWaitsAcrossCut.isOn
         {
             let detail = "\(context.identity.name) reaches too few replicas of \(key.label)"

@@ -33,15 +33,19 @@ extension OpenLinks {
 }
 
 extension ClientError {
-    var lacksQuorum: Bool { if case .noQuorum = self { true } else { false } }
+    package var lacksQuorum: Bool { if case .noQuorum = self { true } else { false } }
 }
 
 extension StormoClient {
     /// Whether gossip calls most members of the ring alive, but too few replicas of this key.
     package func hasLostMajorityAlone(_ key: Key) -> Bool {
-        guard let cluster, let ring = cluster.ring, !cluster.isSeenAlone else { return false }
+        guard let cluster, let ring = cluster.ring else { return false }
         return ring.replicas(of: key.token).count { cluster.state(of: $0) == .alive } < ring.quorum
+            && !cluster.isSeenAlone
     }
+
+    /// Whether gossip calls most members alive, in a ring in which some keys can lose their majority alone.
+    package var worksInPart: Bool { mayLoseKeysInPart && cluster?.isSeenAlone == false }
 
     /// Whether some keys can have a majority while others have none. A failed scan then says nothing about a single key.
     var mayLoseKeysInPart: Bool { cluster?.ring.map { $0.members.count > $0.replicas } ?? false }

@@ -4,6 +4,9 @@ import Wire
 /// The delayed records of a transaction as writes of keys. One put for each record comes first, so that a stored outcome has their times
 /// in the same places whatever a retry has read.
 struct DelayedWrites {
+    /// How much later a record may be due, in milliseconds, so that its key has a majority.
+    private static let postponementMsMax: UInt64 = 64
+
     private let entries: [(publish: Transaction.Publish, due: DueTime)]
     private let nonce: UInt64
     private let trace: TraceContext?
@@ -23,12 +26,19 @@ struct DelayedWrites {
     /// The registers of the records' topics. No primary sees these records, so none would report that a cached topic is gone.
     var topicKeys: [Key] { Set(entries.map(\.publish.topic)).map { .system("topic/\($0)") } }
 
-    /// `nowMs` is the cluster's time. A date that has come waits for the present of dated timers.
-    func writes(nowMs: UInt64, leads: LeadHistory, pointers: [Key: [UInt8]]) throws(WireError) -> [Transact.Write] {
+    /// `nowMs` is the cluster's time. A date that has come waits for the present of dated timers. The time is part of a record's
+    /// key, so the first millisecond is taken whose key is not lost.
+    func writes(nowMs: UInt64, leads: LeadHistory, pointers: [Key: [UInt8]], isLost: (Key) -> Bool) throws(WireError)
+        -> [Transact.Write]
+    {
         var (puts, others) = ([Transact.Write](), [Transact.Write]())
         for (index, (publish, due)) in entries.enumerated() {
             let fromMs = due.basis == .delay ? nowMs : nowMs.less(leads.settledLeadMs(atMs: nowMs))
-            let dueMs = fromMs + due.delayMs(from: fromMs)
+            let wantedMs = fromMs + due.delayMs(from: fromMs)
+            let dueMs =
+                (wantedMs...wantedMs + Self.postponementMsMax).first {
+                    !isLost(self.id(at: index, dueMs: $0).key(dueMs: $0))
+                } ?? wantedMs
             let id = id(at: index, dueMs: dueMs)
             let waiting = WaitingRecord(
                 publish.record.traced(trace), partition: publish.partition, hasPointer: publish.id != nil,

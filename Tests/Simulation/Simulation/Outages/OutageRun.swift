@@ -1,4 +1,5 @@
 import NodeCore
+import QueueCore
 import Wire
 
 /// Five to twelve nodes lose some nodes or links. A request must succeed within five seconds if the majorities of its data reach
@@ -77,6 +78,46 @@ final class OutageRun {
                 check: "rest", detail: "\(changes - settled) elections and changes of sets follow the outage")
         }
         return complete(calls(where: outage.spares), withinMs: cluster.limits.operationTimeoutMs / 2)
+            ?? fireDelayedRecords()
+    }
+
+    /// Stores a due record for each partition whose data the outage spares, and waits until the nodes have fired them all.
+    private func fireDelayedRecords() -> Failure? {
+        guard let ring = cluster.newestRing else { return nil }
+        var waiting: [(key: Key, call: Call)] = []
+        for topic in topics {
+            for partition in topic.partitions {
+                let id = PartitionID(topic: topic.id, index: partition.index)
+                let timer = TimerID(topic: topic.name, dueMs: cluster.wallMs, nonce: dice.number())
+                let key = timer.key(dueMs: cluster.wallMs)
+                let keys = [
+                    key, TimerKey.pause(of: topic.name), TopicRegister.key(topic.name), PartitionConfiguration.key(id),
+                    Self.barrier(of: id),
+                ]
+                let record = Record(key: nil, value: [1], timestampMs: cluster.wallMs)
+                guard outage.spares(keys.map { ring.replicas(of: $0.token) } + [partition.replicas]),
+                    let value = try? WaitingRecord(record, partition: partition.index, hasPointer: false).encoded()
+                else { continue }
+                let message = Message.transact(Transact(writes: [.init(key: key, kind: .put, value: value)]))
+                let name = "a delayed record for \(topic.name)/\(partition.index)"
+                waiting.append((key, Call(name: name, message: message, partition: nil, nodes: running)))
+            }
+        }
+        if let failure = complete(waiting.map(\.call), withinMs: Self.deadlineMs) { return failure }
+        cluster.run(forMs: Self.deadlineMs) {
+            waiting.removeAll { key, _ in
+                cluster.stores.contains { store in
+                    store.registers[key]?.accepted.map { $0.cell.content == .tombstone && $0.cell.intent == nil }
+                        == true
+                }
+            }
+            return waiting.isEmpty
+        }
+        return waiting.first.map { Failure(check: "outage", detail: "\($0.call.name) does not fire") }
+    }
+
+    private static func barrier(of id: PartitionID) -> Key {
+        Key(TransactionSlot.keyPrefix + Array("deferred/\(id)".utf8))
     }
 
     private var running: [Int] { cluster.virtualNodes.indices.filter { cluster.virtualNodes[$0].isUp } }
@@ -147,7 +188,7 @@ final class OutageRun {
                     calls.append(
                         Call(name: "a publish to \(label)", message: message, partition: place, nodes: running))
                 }
-                let barrier = Key(TransactionSlot.keyPrefix + Array("deferred/\(id)".utf8))
+                let barrier = Self.barrier(of: id)
                 guard hasTransactions, isUsable(log + (keys[1...] + [barrier]).map(replicas)) else { continue }
                 var request = scene.increment(Array(keys[1...]))
                 request.batches = [.init(partition: id, batch: batch)]
