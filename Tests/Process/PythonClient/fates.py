@@ -79,6 +79,8 @@ class Lane:
         with path.open("r+b") as file:
             self._plan = mmap.mmap(file.fileno(), 0)
         self._gateway.variables |= {"LD_PRELOAD": str(library), "INTERRUPT_FILE": str(path)}
+        # The gateway starts again for most cases, and hashing that password would take half of the sweep's CPU time.
+        del self._gateway.variables["ADMIN_PASS"]
         self._client = stormo.Client(self._second, token=kit.TOKEN)
         self._http = httpx.Client(base_url=self._second, headers=AUTHORIZATION, timeout=30, trust_env=False)
         self._pool = ThreadPoolExecutor(1)
