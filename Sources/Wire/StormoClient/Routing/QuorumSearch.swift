@@ -33,6 +33,7 @@ extension OpenLinks {
 }
 
 extension ClientError {
+    /// Whether too few replicas answered, so that nothing was done.
     package var lacksQuorum: Bool { if case .noQuorum = self { true } else { false } }
 }
 
