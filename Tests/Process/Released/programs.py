@@ -69,7 +69,7 @@ class Programs:
         if error:
             # A process that a signal has ended leaves nothing in its log.
             print(f"--- exit codes of the processes that had ended: {ended}", file=sys.stderr)
-            for log in sorted(self.folder.glob("*.log")):
+            for log in sorted([*self.folder.glob("*.log"), *self.folder.glob("*/logs/*.log")]):
                 print(f"--- {log.name}", *log.read_text(errors="replace").splitlines()[-8:], sep="\n", file=sys.stderr)
 
     def start(self, name, *arguments, binary=None, **variables):

@@ -89,8 +89,8 @@ def run_processes(options):
         print("This machine gives no namespaces, so the suites run one at a time.")
     lanes = Lanes(isolation() or [])
     with busy_cpus(len(os.sched_getaffinity(0)) if options.load else 0):
-        lanes.run([job for job in jobs if job.name not in suites.ALONE] * options.times, options.lanes if isolation() else 1)
-        lanes.run([job for job in jobs if job.name in suites.ALONE] * options.times, 1)
+        lanes.run([job for job in jobs if not job.name.startswith(suites.ALONE)] * options.times, options.lanes if isolation() else 1)
+        lanes.run([job for job in jobs if job.name.startswith(suites.ALONE)] * options.times, 1)
     seconds_file.write_text(json.dumps(seconds | {result.name: round(result.seconds) for result in lanes.results if not result.failures}))
     lanes.print_times()
     if others := [job.name for job in matching if job not in jobs]:

@@ -24,8 +24,8 @@ TIERS = {
     ),
     "upgrade": ("Upgrade",),
 }
-# These assert a short pause, and fail for lack of CPU time beside other suites.
-ALONE = ()
+# These assert a short pause, or that no follower falls behind, and fail for lack of CPU time beside other suites.
+ALONE = ("Outages/",)
 
 
 def tier_of(name):
