@@ -31,7 +31,8 @@ def check_fleet(gateway):
 
 
 def check_keys(gateway):
-    sent = reading(43, int(time.time()) + 0.123956)
+    # A time that is still to come would be stored as the time of arrival.
+    sent = reading(43, int(time.time()) - 1 + 0.123956)
     key = f"/key/energy:p43:{sent['timestamp']}"
     assert gateway.attempt("GET", key)[0] == 404
     publish(gateway, sent)
