@@ -20,6 +20,8 @@ _ports = itertools.cycle(random.Random().sample(PORTS, len(PORTS)))
 def free_port():
     for port in itertools.islice(_ports, len(PORTS)):
         with socket.socket() as probe, contextlib.suppress(OSError):
+            # A child that another thread forks keeps the probe open until its exec, and must not block the server's bind.
+            probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
             probe.bind(("127.0.0.1", port))
             return port
     raise RuntimeError(f"no free port in {PORTS}")
