@@ -237,7 +237,8 @@ extension Operation {
 
     static let seekQueue = Operation(
         "seekQueue", .queues, "Moves a queue to a position, from which every record is delivered afresh.",
-        details: "A client with grants also needs `read` for the queue's topic.",
+        details:
+            "A position outside a partition's records becomes their nearer end, and the response has the positions that were taken. A client with grants also needs `read` for the queue's topic.",
         parameters: [queueName], body: .seek().example(#"{"to":"earliest"}"#),
         answers: [
             .json(.object([.required("topic", .text), .required("positions", .list(.position))])), unknownQueue,

@@ -89,6 +89,19 @@ package struct QueueLetter: Hashable, Sendable {
     package var copyExpiryMs: UInt64 = 0
 }
 
+/// Which messages may share a receive.
+package struct QueueBatching: Hashable, Sendable {
+    /// Successive records of one key that it takes from an ordered queue.
+    package var perKeyMax: Int
+    /// Whether a message that has crashed its workers comes alone. To a receiver of SQS, a missed deadline is an ordinary retry.
+    package var isolatesSuspects: Bool
+
+    /// The defaults are those of a plain receive.
+    package init(perKeyMax: Int = 1, isolatesSuspects: Bool = true) {
+        (self.perKeyMax, self.isolatesSuspects) = (perKeyMax, isolatesSuspects)
+    }
+}
+
 /// A receiver's demand for messages.
 package struct QueueClaim: Hashable, Sendable {
     /// A `QueueToken`, not 0, and used in one round only.
@@ -101,8 +114,7 @@ package struct QueueClaim: Hashable, Sendable {
     package var ackWaitMs: UInt64
     /// Whether the receiver has messages of other rounds.
     var hasMessages = false
-    /// Successive records of one key that it takes from an ordered queue.
-    var perKeyMax = 1
+    var batching = QueueBatching()
 
     package init(token: UInt64, count: Int, bytes: Int, ackWaitMs: UInt64) {
         self.token = token

@@ -178,12 +178,13 @@ package struct QueueDeal: Sendable {
 
     /// Ends the claims that have messages if the entry must go alone. Returns whether a claim is left.
     private mutating func findClaim(for entry: QueueState.Entry) -> Bool {
-        while goesAlone(entry), hasRoom, claims[current].hasMessages || handouts.count > current { endClaim() }
+        while goesAlone(entry), claims[current].hasMessages || handouts.count > current { endClaim() }
         return hasRoom
     }
 
     private func goesAlone(_ entry: QueueState.Entry) -> Bool {
-        entry.isSuspect(policy) && !QueueMutation.queueSuspectSharesBatch.isOn
+        hasRoom && (claims[current].batching.isolatesSuspects || QueueMutation.queueIsolatesTimeouts.isOn)
+            && entry.isSuspect(policy) && !QueueMutation.queueSuspectSharesBatch.isOn
     }
 
     private mutating func endClaim() { (current, bytes, runKeys) = (current + 1, 0, [:]) }
@@ -247,8 +248,8 @@ package struct QueueDeal: Sendable {
         // Without an ack wait the message is ready at once, also for a client whose clock is behind.
         if claim.ackWaitMs == 0 { (leased.dueMs, nextDueMs) = (0, nowMs) }
         if entry.keepsFailing, !QueueMutation.queueRepeatsStarveNewRecords.isOn { admissionsOwed += 1 }
-        if claim.perKeyMax > 1, entry.keyHash != 0 {
-            let left = (runKeys[entry.keyHash] ?? claim.perKeyMax) - 1
+        if claim.batching.perKeyMax > 1, entry.keyHash != 0 {
+            let left = (runKeys[entry.keyHash] ?? claim.batching.perKeyMax) - 1
             runKeys[entry.keyHash] = left > 0 ? left : nil
         }
         while handouts.count <= current { handouts.append([]) }

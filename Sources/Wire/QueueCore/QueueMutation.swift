@@ -58,8 +58,10 @@ package enum QueueMutation: String, BreakableRule {
     case queueRefusesEarlierReceipt
     /// An ordered queue takes such an ack, and so frees a key whose message is with another worker.
     case queueEarlierReceiptFreesKey
-    /// An owning queue delivers a message alone after its timeouts.
+    /// A receive that wants whole batches gets a message alone after its timeouts.
     case queueIsolatesTimeouts
+    /// An owning queue never delivers a message alone.
+    case queueOwnerSharesBatch
     /// A purge leaves the messages that are in flight, delayed or shelved.
     case queuePurgeKeepsUnsettled
     /// A purge moves the queue back to the end that it has read, past messages that were settled since.

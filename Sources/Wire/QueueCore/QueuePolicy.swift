@@ -24,7 +24,7 @@ package struct QueuePolicy: Hashable, Sendable {
     package var runMsMax: UInt64?
     /// A paused queue takes settlements and delivers nothing.
     package var isPaused = false
-    /// Whether the topic is the queue's alone. A missed deadline is then an ordinary retry, and no sign of a crash.
+    /// Whether the topic is the queue's alone.
     package var ownsTopic = false
 
     // MARK: Not stored

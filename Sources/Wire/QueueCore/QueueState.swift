@@ -36,13 +36,14 @@ package struct QueueState: Hashable, Sendable {
         /// Whether a worker or the publisher of its dead letter may still settle it.
         func isHeld(atMs nowMs: UInt64) -> Bool { (phase == .leased || phase == .dying) && nowMs < dueMs }
 
-        /// The deadlines that it is known to have missed, up to two, given that it is not held.
-        var crashes: Int { (phase == .leased ? 1 : 0) + (QueueToken.hasCrashed(token) ? 1 : 0) }
+        /// The deadlines that it is known to have missed, up to two, given that it is not held. An ack wait of 0 sets none.
+        var crashes: Int { (phase == .leased && dueMs != 0 ? 1 : 0) + (QueueToken.hasCrashed(token) ? 1 : 0) }
 
         /// Whether its next delivery is alone. One crash is mostly the worker's own, but a last attempt beside the job that
-        /// caused it would make an innocent message a dead letter.
+        /// caused it would make an innocent message a dead letter. Unlimited attempts need no such protection.
         func isSuspect(_ policy: QueuePolicy) -> Bool {
-            guard !policy.ownsTopic || QueueMutation.queueIsolatesTimeouts.isOn else { return false }
+            let isUnlimited = policy.attemptsMax == QueuePolicy.unlimitedAttempts
+            if policy.ownsTopic, isUnlimited || QueueMutation.queueOwnerSharesBatch.isOn { return false }
             let isLastAttempt =
                 Int(attempt) + 1 >= policy.attemptsMax && !QueueMutation.queueLastAttemptSharesBatch.isOn
             return QueueToken.isAlone(token)

@@ -83,8 +83,29 @@ import Wire
             #expect(try await expiredLetters(client, atMs: dueMs + 600_000) == (use == .none ? 2 : 0))
             _ = try await client.seek(group: "reader", topic: "jobs", to: .earliest)
             try await client.deleteQueue("q")
+            try await client.sweepQueues(nowMs: dueMs + 600_000)
             #expect(try await (client.topic("q.dead") == nil) == (use == .none))
+            if use != .none { #expect(try await expiredLetters(client, atMs: dueMs + 600_000) == 0) }
             #expect(try await GroupListing(client: client).positions(of: "reader").isEmpty)
+        }
+    }
+
+    @Test func `a deleted queue's letters stay for their week, and their topic goes with it only afterwards`()
+        async throws
+    {
+        try await QueueClients.with(nil) { clients in
+            let client = clients.a
+            try await create(client)
+            for _ in 0..<2 { try await addLetter(clients) }
+            let closedMs = client.router.nowMs - 1_000
+            _ = try await client.discard("q", ids: nil)
+            let letters = try await LetterTopic(of: "q", OpenQueue("q", client: client).definition, client: client)
+            let later = try await letters?.retire(nowMs: closedMs + LetterExpiry.keptMs + 600_000)
+            try await client.deleteQueue("q")
+            let register = try #require(await OwnedTopic(client: client, name: "q.dead").register())
+            #expect(later == register.id && register.letters?.expired?.closedMs ?? 0 >= closedMs)
+            #expect(try await expiredLetters(client, atMs: closedMs) == 2)
+            #expect(try await client.find("q.dead", partition: 0, .earliest).firstOffset == 0)
         }
     }
 

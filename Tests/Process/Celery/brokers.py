@@ -1,4 +1,4 @@
-"""RabbitMQ with Valkey, and a link to either broker that a test can cut."""
+"""RabbitMQ with Valkey, Stormo with any of its packages, and a link to either broker that a test can cut."""
 
 import contextlib
 import socket
@@ -37,19 +37,27 @@ class OnRabbit(Site):
         self.settings = {"result_backend": "redis://127.0.0.1", "task_queues": None, "task_default_queue": uuid.uuid4().hex}
         self.app = jobs.create_app(self.url, **self.settings)
 
+    def await_purge(self, worker):
+        """RabbitMQ leaves a worker its reserved tasks."""
+
     def is_drained(self):
         """RabbitMQ returns a dead worker's tasks at once."""
-        with self.app.connection() as connection:
-            return not connection.default_channel.queue_declare(self.settings["task_default_queue"], passive=True).message_count
+        return not self.count_ready()
 
 
 class OnStormo(Site):
-    name = "stormo"
+    """`name` is "stormo" for the present package, or the release whose package the workers use."""
 
-    def __init__(self, cluster, folder):
+    def __init__(self, cluster, folder, name):
         super().__init__(cluster, folder)
+        self.name = name
+        if name != "stormo":
+            self.package = self.unpack_release(name)
         self.front, self.settings = cluster.front, {"result_backend": self.url, "task_queues": None}
         self.create_queue(ack_wait=3)
+
+    def await_purge(self, worker):
+        kit.eventually(lambda: "another worker may run them" in worker.log.read_text())
 
     def is_drained(self):
         return not any(map(self.describe().get, ("ready", "in_flight", "delayed")))

@@ -33,6 +33,10 @@ class Cluster(kit.Cluster):
         self.client = stormo.Client(f"http://{self.front}", token=kit.TOKEN)
         kit.eventually(self.is_balanced)
 
+    def close(self):
+        self.proxy.kill()
+        self.stop()
+
     def is_balanced(self):
         with contextlib.suppress(httpx.TransportError):
             responses = [httpx.get(f"http://{self.front}/ready", trust_env=False, verify=False) for _ in range(4)]
@@ -71,6 +75,9 @@ class Program(kit.Process):
 class Site:
     """An application with a namespace of its own, and a token with the guide's three grants."""
 
+    # The folder of the package that its programs import.
+    package = kit.PACKAGE / "src"
+
     def __init__(self, cluster, folder):
         self.cluster, self.folder, self.programs = cluster, folder, []
         self.namespace = name = f"n{uuid.uuid4().hex[:8]}"
@@ -83,6 +90,12 @@ class Site:
         self.app.set_default()
         return self
 
+    def unpack_release(self, release):
+        """Returns the folder of a released package."""
+        kit.run("tar", "-xf", kit.PROJECT / f"Tests/Process/Released/{release}/clients.tar.xz", "-C", self.folder)
+        (package,) = self.folder.glob("**/src/stormo")
+        return package.parent
+
     def create_queue(self, ack_wait):
         name = f"{self.namespace}.celery"
         self.cluster.client.create_queue(name, name, owns_topic=True, ack_wait=ack_wait, max_attempts=math.inf, dead_letter_topic=f"{name}..rejected")
@@ -90,10 +103,16 @@ class Site:
     def describe(self, queue="celery"):
         return self.cluster.client.describe_queue(f"{self.namespace}.{queue}")
 
+    def count_ready(self, queue=None):
+        with self.app.connection() as connection:
+            return connection.default_channel.queue_declare(queue or self.app.conf.task_default_queue, passive=True).message_count
+
     def start(self, *arguments, url=None, module="jobs", **settings):
-        command = ["setsid", sys.executable, "-m", "celery", "-A", module, *arguments]
-        log = self.folder / f"program{len(self.programs)}.log"
-        self.programs.append(Program(command, log, JOBS_URL=url or self.url, JOBS_SETTINGS=json.dumps(settings)))
+        return self.start_python("-m", "celery", "-A", module, *arguments, url=url, **settings)
+
+    def start_python(self, *arguments, url=None, **settings):
+        variables = {"JOBS_URL": url or self.url, "JOBS_SETTINGS": json.dumps(settings), "PYTHONPATH": f"{self.package}:{Path(__file__).parent}"}
+        self.programs.append(Program(["setsid", sys.executable, *arguments], self.folder / f"program{len(self.programs)}.log", **variables))
         return self.programs[-1]
 
     def start_worker(self, *flags, **settings):
@@ -113,10 +132,8 @@ class Site:
 @pytest.fixture(scope="session")
 def cluster(tmp_path_factory):
     assert os.getpid() == 1, "start these tests with Tests/Process/Celery/run"
-    cluster = Cluster(tmp_path_factory.mktemp("cluster"))
-    yield cluster
-    cluster.proxy.kill()
-    cluster.stop()
+    with contextlib.closing(Cluster(tmp_path_factory.mktemp("cluster"))) as cluster:
+        yield cluster
 
 
 @pytest.fixture

@@ -91,13 +91,25 @@ def record(value, path, seconds=0):
     return value
 
 
+def await_gate(path, line=None):
+    """Writes a line, and returns once PATH.go exists."""
+    if line:
+        append(path, line)
+    while not Path(f"{path}.go").exists():
+        time.sleep(0.05)
+
+
+@shared_task
+def wait(path):
+    await_gate(path, "start")
+
+
 @shared_task(bind=True)
 def hold(self, path):
     """Writes a line at each start, and ends once PATH.go exists."""
     append(path, self.request.hostname)
     self.update_state(state="HOLDING")
-    while not Path(f"{path}.go").exists():
-        time.sleep(0.05)
+    await_gate(path)
     return self.request.hostname
 
 

@@ -7,8 +7,10 @@ import re
 from datetime import UTC, datetime
 
 import pytest
+import stormo_wire
 from stormo import Message
 from stormo.celery._address import parse_urls
+from stormo.celery._broadcasts import KEY_HASHES, RECORD_KEY, WORKERS_KEY
 from stormo.celery._ledger import Ledger
 
 
@@ -45,6 +47,10 @@ def test_an_invalid_url_is_refused_without_its_token(url):
     assert "secret" not in str(refusal.value)
 
 
+def test_the_hashes_of_the_broadcasts_keys_are_those_of_the_protocol():
+    assert KEY_HASHES == {key: stormo_wire.xxh64(key.encode()) for key in (RECORD_KEY, WORKERS_KEY)}
+
+
 def test_a_url_is_read_whole():
     address = parse_urls(["stormos://:a%2Fb@[::1]/shop?ssl_ca_certs=/ca.crt", "stormos://other:1"])
     assert (address.gateways, address.token, address.ca) == (("https://[::1]:8080", "https://other:1"), "a/b", "/ca.crt")
@@ -73,6 +79,8 @@ def test_a_message_starts_only_under_its_lease_and_runs_again_only_after_it_was_
                     assert number not in running and not finished[number] and now < lease_ends[number]
                     running[number] = (tag, owner)
                     ledger.start(tag, owner, lambda number=number: number in running)
+                elif ledger.drop_if_refused(tag, owner):
+                    assert now >= lease_ends[number]
                 elif owner == channel:
                     assert ledger.owners_in_doubt(now) == {channel}
                     ledger.close(channel, now, keeps_running=True)

@@ -54,6 +54,42 @@ def test_a_countdown_waits_in_the_cluster_and_a_long_task_keeps_its_lease(site):
     assert not list(site.cluster.client.scheduled(topic))
 
 
+def test_a_solo_worker_runs_due_countdowns_without_pauses_or_hoarding(site):
+    """Celery's timer alone would take longer than the test's patience."""
+    path, count, held = site.file(), 12 * WAIT, []
+    for number in range(count):
+        jobs.record.apply_async([number, str(path)], countdown=1, ignore_result=True)
+    kit.eventually(lambda: site.describe()["ready"] == count)
+    site.start_worker(*QUIET, "--pool", "solo", "--concurrency", "1", "--prefetch-multiplier", "200")
+    kit.eventually(lambda: held.append(site.describe()["in_flight"]) or len(path.read_text().split()) == count)
+    assert max(held) < count - 100
+
+
+def test_a_worker_that_meets_the_partitions_limit_names_the_option(site):
+    site.create_queue(ack_wait=600)
+    name, client = f"{site.namespace}.celery", site.cluster.client
+    idle = site.start_worker(*QUIET, "--queues", "other").wait_until_ready()
+    for _ in range(5):
+        client.publish_many(name, [stormo.NewRecord(1, key="tasks")] * 1000)
+    kit.eventually(lambda: not client.receive(name, limit=1000))
+    worker = site.start_worker(*QUIET)
+    kit.eventually(lambda: '{"keep_order": False}' in worker.log.read_text())
+    assert "keep_order" not in idle.log.read_text()
+
+
+def test_a_cancelled_broadcast_queue_gets_nothing_from_the_time_between(site):
+    worker = site.start_worker(*QUIET).wait_until_ready()
+    control, path = site.app.control, site.file()
+    (name,) = [queue["name"] for queue in control.inspect(timeout=WAIT, limit=1).active_queues()["w0@test"] if queue["alias"] == "everyone"]
+    control.cancel_consumer(name)
+    kit.eventually(lambda: "Canceling queue" in worker.log.read_text())
+    jobs.record.apply_async(["between", str(path)], queue="everyone")
+    control.add_consumer(name)
+    kit.eventually(lambda: "Started consuming" in worker.log.read_text())
+    assert jobs.record.apply_async(["after", str(path)], queue="everyone").get(WAIT) == "after"
+    assert path.read_text().split() == ['"after"']
+
+
 def test_a_stopping_worker_finishes_its_task_and_returns_the_others(site):
     site.create_queue(ack_wait=3600)
     worker, path = site.start_worker(*QUIET, "--concurrency", "1"), site.file()
@@ -155,10 +191,8 @@ def test_the_guide(site):
 
 
 def test_workers_of_0_5_0_run_beside_new_ones_until_their_queue_of_commands_is_deleted(site):
-    kit.run("tar", "-xf", kit.PROJECT / "Tests/Process/Released/0.5.0/clients.tar.xz", "-C", site.folder)
-    (package,) = site.folder.glob("**/src/stormo")
     with pytest.MonkeyPatch.context() as patch:
-        patch.setitem(kit.ENVIRONMENT, "PYTHONPATH", f"{package.parent}:{kit.ENVIRONMENT['PYTHONPATH']}")
+        patch.setattr(site, "package", site.unpack_release("0.5.0"))
         old = site.start_worker("--queues", "old").wait_until_ready()
     worker, topic = site.start_worker().wait_until_ready(), f"{site.namespace}..x.celery.pidbox"
     assert len(site.app.control.ping(timeout=WAIT, limit=2)) == 2

@@ -109,6 +109,14 @@ def test_a_generated_key_changes_after_no_quorum_unless_an_attempt_is_in_doubt(b
     assert len({sent.headers["Idempotency-Key"] for _, sent in script.sent}) == keys
 
 
+def test_fresh_keys_are_tried_promptly_but_not_for_ever():
+    script = Script(problem(503, "no_quorum", "0"))
+    with pytest.raises(stormo.Unavailable):
+        script.put()
+    times = [time for time, _ in script.sent]
+    assert times[16] < 1 and sum(time > 10 for time in times) <= 2 * 2 * 20
+
+
 def test_retry_after_holds_for_one_gateway_and_a_rate_limit_for_all():
     script = Script(problem(503, "overloaded", "3"), problem(503, "overloaded", "7"), WRITTEN)
     script.put()

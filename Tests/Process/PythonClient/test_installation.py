@@ -4,6 +4,7 @@ import shutil
 import sys
 import sysconfig
 import venv
+import zipapp
 
 import kit
 import pytest
@@ -44,6 +45,22 @@ def test_an_installed_package_works(cluster, other, name, tmp_path, origin):
     kit.run(python, *PIP, "install", *OFFLINE, requirement, **options)
     kit.run(python, "-c", PROGRAM, cluster.urls[0], name, **options)
     assert other.get(name).value == [True, True]
+
+
+@pytest.mark.parametrize("way", ["target", "zipapp", "setting"])
+def test_celery_finds_the_transport_where_no_pth_file_is_read(tmp_path, way):
+    options = {"cwd": tmp_path, "env": {"PATH": kit.ENVIRONMENT["PATH"], "HOME": str(tmp_path)}}
+    target, source = tmp_path / "target", shutil.copytree(kit.PACKAGE, tmp_path / "source")
+    kit.run(sys.executable, *PIP, "install", *OFFLINE, "--no-deps", "--target", target, source, **options)
+    settings = {}
+    if way == "setting":
+        shutil.rmtree(next(target.glob("*.dist-info")))
+        settings = {"broker_transport": "stormo.celery:TLSTransport"}
+    program = f"import celery; print(celery.Celery(broker='stormos://host', changes={settings}).connection().transport.scheme)"
+    (target / "__main__.py").write_text(program)
+    if way == "zipapp":
+        zipapp.create_archive(target, target := tmp_path / "program.pyz")
+    assert kit.run(sys.executable, target, **options) == "stormos\n"
 
 
 @pytest.mark.parametrize("flags", [[], ["--install-links"]], ids=["linked", "copied"])

@@ -154,3 +154,19 @@ def test_a_failing_job_costs_the_rest_of_its_batch_no_attempt(client, queue):
         for _ in client.consume(queue, batch=10):
             raise ValueError
     assert sorted((message.value, message.attempt) for message in take(client, queue, 3)) == [(0, 2), (1, 1), (2, 1)]
+
+
+def test_a_seek_says_where_it_went_if_that_is_elsewhere(cluster, other, topic, caplog, node_project):
+    other.create_queue(topic, topic)
+    other.publish_many(topic, [stormo.NewRecord(1)] * 3)
+    for to in (0, 3, "latest"):
+        other.seek_queue(topic, to)
+    assert not caplog.text
+    other.seek_queue(topic, 1000)
+    assert "offset 1000 is outside the records, so the seek went to 0@3" in caplog.text
+    program = f"""import {{ Client }} from "stormo";
+        const client = new Client("{cluster.urls[0]}", {{ warn: (_, cause) => console.log(cause) }});
+        for (const to of [3, "latest", 1000]) await client.seekQueue("{topic}", to);"""
+    assert kit.run("node", "--input-type=module", "--eval", program, cwd=node_project) == "offset 1000 is outside the records, so the seek went to 0@3\n"
+    command = f'"{kit.BINARY}" queue seek {topic} --to 1000 --seeds {cluster.seeds} 2>&1'
+    assert "partition 0 ends at offset 3" in kit.run("sh", "-c", command)

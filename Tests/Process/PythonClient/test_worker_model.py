@@ -1,8 +1,10 @@
-"""The scenarios of docs/reference/workers.md, each against the Python, TypeScript and command-line workers as real processes.
+"""The scenarios of docs/reference/workers.md, each against the Python, TypeScript and command-line workers as real processes, and
+on each kind of queue. The tests of batches run the packages' loops instead.
 
 A job's name says what it does: `hold` until the test lets it go, `block` its thread briefly, `die` with its worker, or `fail`.
 """
 
+import itertools
 import signal
 import sys
 import time
@@ -12,6 +14,7 @@ from pathlib import Path
 import kit
 import pytest
 import stormo
+import stormo_wire
 from kit import eventually
 
 COMMAND = """
@@ -23,24 +26,33 @@ case $job in *block*) sleep 0.25;; *die*) kill -KILL $PPID; exit;; esac
 log end
 case $job in *fail*) exit 1;; esac
 """
+OWNED_PARTITIONS = 8
+QUEUES = ["shared", "owning", "ordered", "owning_ordered"]
 Event = namedtuple("Event", "kind job attempt worker command")
 
 
 class Scene:
-    def __init__(self, kind, cluster, client, queue, folder, project):
+    def __init__(self, kind, queue_kind, cluster, client, queue, folder, project):
         self.kind, self.cluster, self.client, self.queue, self.folder, self.project = kind, cluster, client, queue, folder, project
         self.workers = []
+        self.settings = {"owns_topic": "owning" in queue_kind, "ordered": "ordered" in queue_kind}
+        # All jobs go to the first partition, so that they come in order.
+        self._keys = (key for key in map(str, itertools.count()) if stormo_wire.xxh64(key.encode()) % OWNED_PARTITIONS == 0)
         (folder / "events").touch()
 
-    def create(self, *jobs, queue=None, **settings):
-        """No deadline passes unless a scenario sets one."""
+    def create(self, *jobs, queue=None, key=None, **settings):
+        """No deadline passes unless a scenario sets one. Without `key`, each job has its own."""
         queue = queue or self.queue
-        self.client.create_topic(queue, partitions=1)
-        self.client.create_queue(queue, queue, **{"ack_wait": 600, "backoff": [0], **settings})
-        self.client.publish_many(queue, map(stormo.NewRecord, jobs))
+        if not self.settings["owns_topic"]:
+            self.client.create_topic(queue, partitions=1)
+        self.client.create_queue(queue, queue, **{"ack_wait": 600, "backoff": [0], **self.settings, **settings})
+        self.client.publish_many(queue, [stormo.NewRecord(job, key=key or next(self._keys)) for job in jobs])
 
     def publish(self, job):
-        self.client.publish(self.queue, job)
+        self.client.publish(self.queue, job, key=next(self._keys))
+
+    def start_loop(self, batch):
+        return self.start(f"batch={batch}")
 
     def start(self, concurrency, *more_queues):
         queues = [self.queue, *more_queues]
@@ -104,13 +116,51 @@ class Scene:
         return sum(event.kind == "begin" for event in events[:at]) * 2 == at and all(one.job == job for one in events[at : at + 2])
 
 
-@pytest.fixture(params=["sync", "asyncio", "node", "command"])
+@pytest.fixture(params=[*itertools.product(["sync", "asyncio", "node", "command"], QUEUES)], ids="-".join)
 def scene(request, cluster, other, name, tmp_path, node_project):
-    scene = Scene(request.param, cluster, other, name, tmp_path, node_project)
+    scene = Scene(*request.param, cluster, other, name, tmp_path, node_project)
     yield scene
     for worker in scene.workers:
         worker.kill()
     print(*scene.events(), *scene.workers[0].lines(), sep="\n")
+
+
+# The command line has no batches.
+in_batches = pytest.mark.parametrize("scene", [*itertools.product(["sync", "asyncio", "node"], QUEUES)], ids="-".join, indirect=True)
+
+
+@in_batches
+def test_a_deadly_job_spares_the_jobs_before_and_after_it_in_a_batch(scene):
+    jobs = [*(f"before{number}" for number in range(20)), "die", *(f"after{number}" for number in range(9))]
+    scene.create(*jobs, key="one", ack_wait=1.5, max_attempts=4)
+    for _ in range(4):
+        assert scene.start_loop(100).wait(kit.PATIENCE_SECONDS) == -signal.SIGKILL
+    scene.start_loop(100)
+    scene.await_counts(settled=30, dead=1)
+    assert [letter.record.value for letter in scene.client.peek(scene.queue, "dead")] == ["die"]
+    assert {event.job for event in scene.events("end")} == set(jobs) - {"die"}
+
+
+@in_batches
+def test_one_crash_leaves_a_batch_whole(scene):
+    scene.create("hold", *"abc")
+    scene.miss_deadlines(4, times=1)()
+    scene.start_loop(10)
+    scene.await_begin("hold")
+    scene.await_counts(in_flight=4)
+    scene.let_go("hold")
+    scene.await_counts(settled=4, dead=0)
+
+
+@in_batches
+def test_a_batch_that_outlasts_the_ack_wait_runs_once(scene):
+    jobs = [f"block{number}" for number in range(20)]
+    scene.create(*jobs, key="one", ack_wait=4)
+    scene.start_loop(20)
+    eventually(scene.events)
+    scene.start_loop(20)
+    scene.await_counts(settled=20)
+    assert list(map(scene.attempts, jobs)) == [[1]] * 20
 
 
 def test_slots_are_independent_and_results_do_not_wait_for_them(scene):

@@ -14,7 +14,7 @@ function exitIfLastListener() {
   process.kill(process.pid, "SIGTERM");
 }
 
-const working = new Client(gateway).work(queues, async ({ value, attempt, signal }) => {
+async function handle({ value, attempt, signal }) {
   const log = (event) => appendFileSync(`${folder}/events`, `${event} ${value} ${attempt} ${process.pid} 0\n`);
   log("begin");
   while (value.includes("hold") && !existsSync(`${folder}/${value}`)) {
@@ -25,6 +25,10 @@ const working = new Client(gateway).work(queues, async ({ value, attempt, signal
   if (value.includes("die")) process.kill(process.pid, "SIGKILL");
   log("end");
   if (value.includes("fail")) throw new Error("bad job");
-}, { concurrency: Number(concurrency) });
+}
+
+const batch = Number(concurrency.split("=")[1]);
+if (batch) for await (const job of new Client(gateway).consume(queues[0], { batch, maxPerKey: batch })) await handle(job);
+const working = new Client(gateway).work(queues, handle, { concurrency: Number(concurrency) });
 process.on("SIGTERM", exitIfLastListener);
 await working;

@@ -1,4 +1,4 @@
-"""The Python worker of test_worker_model.py. Arguments: sync or asyncio, the gateway, the folder, the concurrency, and the queues."""
+"""The Python worker of test_worker_model.py. Arguments: sync or asyncio, the gateway, the folder, the concurrency or `batch=N`, and the queues."""
 
 import asyncio
 import os
@@ -45,7 +45,18 @@ async def handle_in_task(job):
         log("lost", job)
 
 
-if shell == "sync":
+async def loop_in_task(**options):
+    async for job in stormo.AsyncClient(gateway).consume(queues[0], **options):
+        await handle_in_task(job)
+
+
+if batch := int(concurrency.partition("=")[2] or 0):
+    if shell == "sync":
+        for job in stormo.Client(gateway).consume(queues[0], batch=batch, max_per_key=batch):
+            handle(job)
+    else:
+        asyncio.run(loop_in_task(batch=batch, max_per_key=batch))
+elif shell == "sync":
     stormo.Client(gateway).work(queues, handle, concurrency=int(concurrency))
 else:
     asyncio.run(stormo.AsyncClient(gateway).work(queues, handle_in_task, concurrency=int(concurrency)))

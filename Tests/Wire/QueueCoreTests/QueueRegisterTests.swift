@@ -13,6 +13,7 @@ import Wire
         var token: UInt64 = 0
         var letters: [QueueLetter] = []
         var perKeyMax = 1
+        var isolatesSuspects = true
 
         /// Each character is the key of a record; `-` is a record without a key, and a space is a gap of compaction.
         init(_ log: String, attemptsMax: UInt16 = 3, isOrdered: Bool = false) {
@@ -27,7 +28,7 @@ import Wire
         mutating func plan(_ commands: [QueueCommand] = [], counts: [Int] = []) -> QueueRound {
             let claims = counts.enumerated().map {
                 var claim = QueueClaim(token: token + 1 + UInt64($0), count: $1, bytes: 1 << 20, ackWaitMs: 100)
-                claim.perKeyMax = perKeyMax
+                claim.batching = QueueBatching(perKeyMax: perKeyMax, isolatesSuspects: isolatesSuspects)
                 return claim
             }
             token += UInt64(counts.count)
@@ -174,9 +175,42 @@ import Wire
         #expect(delivered.joined(separator: " ") == "0#1 0#2 0#3 0#4 1#1 1#2 1#3 0#5 2#1 1#4 3#1 0#6 4#1 1#5 0#7")
     }
 
+    @Test(arguments: [false, true], [1, 100]) func `only the job that crashes its worker dies`(
+        ownsTopic: Bool, perKeyMax: Int
+    ) throws {
+        var partition = Partition(String(repeating: "a", count: 30), attemptsMax: 5, isOrdered: perKeyMax > 1)
+        (partition.policy.ownsTopic, partition.perKeyMax) = (ownsTopic, perKeyMax)
+        for _ in 0..<100 {
+            let round = partition.plan(counts: [100])
+            try partition.confirm(round)
+            let batch = round.deal.handouts.joined().map(\.delivery)
+            for letter in round.deal.letters {
+                try partition.settle(.letterPublished, letter.delivery.offset, token: letter.delivery.token)
+            }
+            if batch.contains(where: { $0.offset == 20 }) {
+                partition.nowMs += 100
+            } else {
+                for delivery in batch { try partition.settle(.ack, delivery.offset, token: delivery.token) }
+            }
+        }
+        #expect(partition.letters.map(\.delivery.offset) == [20] && partition.register.state.settledEnd == 30)
+    }
+
+    @Test(arguments: [(9, false), (UInt16.max, true)])
+    func `missed deadlines split no batch of SQS, or of a queue with unlimited attempts`(
+        attemptsMax: UInt16, isolates: Bool
+    ) throws {
+        var partition = Partition("--", attemptsMax: attemptsMax)
+        (partition.policy.ownsTopic, partition.isolatesSuspects) = (true, isolates)
+        for attempt in 1...6 {
+            #expect(try partition.receive() == ["0#\(attempt)", "1#\(attempt)"])
+            partition.nowMs += 100
+        }
+    }
+
     @Test func `a receive takes a run of a key, which stays blocked until none of the run is in flight`() throws {
         var partition = Partition("aabaaa", attemptsMax: 99, isOrdered: true)
-        (partition.policy.ownsTopic, partition.perKeyMax) = (true, 10)
+        (partition.policy.ownsTopic, partition.perKeyMax, partition.isolatesSuspects) = (true, 10, false)
         #expect(partition.plan(counts: [2, 9]).deal.handouts.map { $0.map(\.delivery.offset) } == [[0, 1], [2]])
         #expect(try partition.receive(4) == ["0#1", "1#1", "2#1", "3#1"])
         try partition.settle(.changeVisibility(ms: 0), 0, token: 3)

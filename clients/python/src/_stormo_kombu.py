@@ -1,6 +1,7 @@
 """Adds Stormo's URL schemes to kombu, which has no entry point for transports.
 
-stormo-kombu.pth imports this module at each start of Python, so it must load nothing else.
+stormo-kombu.pth imports this module at each start of Python, so it must load nothing else. Where Python reads no such file, as in a
+zipapp, kombu loads it as a serializer, which Celery does before it connects.
 """
 
 import sys
@@ -11,6 +12,15 @@ if TYPE_CHECKING:
     from importlib.machinery import ModuleSpec
     from types import ModuleType
     from typing import Any
+
+
+# The arguments with which kombu registers a serializer. Without an encoder and a decoder, no message can use it.
+NO_SERIALIZER = (None, None, "application/x-stormo-none")
+
+
+def add_schemes(module: "Any") -> None:
+    aliases = getattr(module, "TRANSPORT_ALIASES", {})
+    aliases.update(stormo="stormo.celery._transport:Transport", stormos="stormo.celery._transport:TLSTransport")
 
 
 class Finder:
@@ -34,8 +44,10 @@ class Loader:
     def exec_module(self, module: "Any") -> None:
         module.__loader__ = module.__spec__.loader = self._original
         self._original.exec_module(module)
-        aliases = getattr(module, "TRANSPORT_ALIASES", {})
-        aliases.update(stormo="stormo.celery._transport:Transport", stormos="stormo.celery._transport:TLSTransport")
+        add_schemes(module)
 
 
-sys.meta_path.insert(0, Finder())
+if "kombu.transport" in sys.modules:
+    add_schemes(sys.modules["kombu.transport"])
+else:
+    sys.meta_path.insert(0, Finder())

@@ -9,6 +9,8 @@ import type { Disconnection, Incoming } from "./transport.ts";
 
 /** A repetition usually settles a 504. A gateway that says so this often cannot find out. */
 const UNKNOWN_RESPONSES_MAX = 3;
+/** A fresh key has its majority by chance, so this many refusals with `Retry-After: 0` do not lengthen the pauses. */
+const PROMPT_RETRIES_MAX = 16;
 
 /** Whether the request itself is refused, so that every attempt gets this error, from a gateway or from a proxy. */
 export function isInvalid({ status = 0, code }: StormoError): boolean {
@@ -48,6 +50,7 @@ export class Attempts {
   #retryAfter = 0;
   #count = 0;
   #unknownResponses = 0;
+  #promptRetries = 0;
   #mayHaveApplied = false;
   #isRetry = false;
 
@@ -83,6 +86,9 @@ export class Attempts {
   recordProblem(gateway: Gateway, response: Incoming, error: StormoError, now: number): void {
     const delay = Number(response.retryAfter?.match(/^\d+$/) ?? 0);
     this.#postpone(gateway, error.message, now + delay);
+    if (response.retryAfter === "0" && error.code === "no_quorum" && this.#promptRetries < PROMPT_RETRIES_MAX) {
+      this.#promptRetries++;
+    }
     if (error instanceof OutcomeUnknown) {
       this.#mayHaveApplied = true;
       this.#problem = error.problem;
@@ -120,7 +126,7 @@ export class Attempts {
 
   #postpone(gateway: Gateway, reason: string, earliest: number): void {
     this.#reasons.set(gateway, reason);
-    this.#readyAt.set(gateway, earliest + backoff(Math.floor(this.#count++ / this.#readyAt.size)));
+    this.#readyAt.set(gateway, earliest + backoff(Math.floor((this.#count++ - this.#promptRetries) / this.#readyAt.size)));
   }
 
   get isUnknown(): boolean {

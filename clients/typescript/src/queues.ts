@@ -3,7 +3,7 @@
 import { date, oneOf } from "./checks.ts";
 import { type Document, stringify, type Value } from "./json.ts";
 import type { Abortable, Connected, Session, Timed } from "./session.ts";
-import { recordOf, type TopicRecord } from "./topics.ts";
+import { type Published, recordOf, type TopicRecord } from "./topics.ts";
 import { listOf, optionalTime, segment } from "./values.ts";
 
 /** The most receipts or ids in one request. */
@@ -159,7 +159,8 @@ export async function purgeQueue(this: Connected, queue: string, options?: Timed
 
 /**
  * Moves a queue, or one of its partitions, to either end of its topic, to an offset or to a time. Every record from there on is
- * delivered afresh, even if it was acknowledged, and no earlier one is.
+ * delivered afresh, even if it was acknowledged, and no earlier one is. For an offset outside a partition's records, the queue goes
+ * to their nearer end, and the client warns.
  */
 export async function seekQueue(
   this: Connected,
@@ -168,7 +169,12 @@ export async function seekQueue(
   options: { partition?: number } & Timed = {},
 ): Promise<void> {
   const body = { ...seekTarget(to), partition: options.partition };
-  await this.session.limited(options).call("POST", `${pathOf(queue)}/seek`, "keyed", { body });
+  const { positions } = await this.session.limited(options).call("POST", `${pathOf(queue)}/seek`, "keyed", { body });
+  const went = (positions as Published[]).filter(({ offset }) => offset !== to)
+    .map(({ partition, offset }) => `${partition}@${offset}`);
+  if (typeof to === "number" && went.length > 0) {
+    this.session.warn(`queue ${queue}`, `offset ${to} is outside the records, so the seek went to ${went.join(", ")}`);
+  }
 }
 
 function seekTarget(to: string | number | Date): Document {

@@ -59,7 +59,7 @@ struct MessageReceiving: Sendable {
         let ackWaitMsMin = queue.configuration.ownsTopic ? 0 : QueueLimits.ackWaitMs.lowerBound
         var demand = try QueueDemand(
             max: max, waitMs: waitMs, ackWaitMs: visibilitySeconds.map { Swift.max(ackWaitMsMin, UInt64($0) * 1_000) })
-        if queue.configuration.ownsTopic { demand.perKeyMax = max }
+        if queue.configuration.ownsTopic { demand.fillBatches() }
         var deadline = request.deadline.offLoop
         deadline.atMs += waitMs
         let take: @Sendable () async throws -> [QueueMessage] = { [deadline, demand] in

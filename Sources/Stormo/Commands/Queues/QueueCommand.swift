@@ -144,8 +144,8 @@ struct QueueCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "seek", abstract: "Move a queue to a position in its topic.",
             discussion: """
-                Every record from there on is delivered again, acknowledged or not, and no earlier one is. Exits with 3 when it \
-                is unknown whether the queue moved.
+                Every record from there on is delivered again, acknowledged or not, and no earlier one is. Prints where each \
+                partition went. Exits with 3 when it is unknown whether the queue moved.
                 """)
 
         @Argument(help: "The queue.") var queue: String
@@ -165,6 +165,14 @@ struct QueueCommand: AsyncParsableCommand {
             let positions = try await QueueCommand.connect(flags) { [queue, partition] in
                 try await $0.seek(queue: queue, partition: partition, to: place)
             }.map { TopicCommand.Publish.Printed(partition: $0.partition, offset: $0.offset) }
+            if case .offset(let wanted) = place {
+                for went in positions where went.offset != wanted {
+                    let end = went.offset < wanted ? "ends at" : "has no record before"
+                    Console.warning(
+                        "partition \(went.partition) \(end) offset \(went.offset), so the queue went there instead of to \(wanted)"
+                    )
+                }
+            }
             format.print(
                 Printed(queue: queue, positions: positions), items: positions,
                 lines: positions.map { "\($0.partition)@\($0.offset)" })

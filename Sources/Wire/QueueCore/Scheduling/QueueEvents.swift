@@ -106,7 +106,7 @@ package struct QueueBatch: Sendable {
 extension QueueScheduler {
     /// A caller's request has a number above all earlier ones, and gets exactly one output with that number.
     package enum Input {
-        case receive(UInt64, max: Int, waitMs: UInt64, ackWaitMs: UInt64?, perKeyMax: Int = 1)
+        case receive(UInt64, max: Int, waitMs: UInt64, ackWaitMs: UInt64?, batching: QueueBatching = QueueBatching())
         case cancel(UInt64)
         /// There is at least one delivery, and the scheduler knows each partition.
         case settle(UInt64, [(partition: UInt32, delivery: QueueDelivery)], QueueVerdict)

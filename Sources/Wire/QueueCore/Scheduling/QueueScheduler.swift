@@ -83,11 +83,11 @@ package struct QueueScheduler: Sendable {
 
     private mutating func apply(_ input: Input) {
         switch input {
-        case .receive(let id, let max, let waitMs, let ackWaitMs, let perKeyMax):
+        case .receive(let id, let max, let waitMs, let ackWaitMs, let batching):
             context.add(
                 QueueWaiter(
                     id: id, needsSweep: !trustsSignals, max: max, waitMs: waitMs, ackWaitMs: ackWaitMs,
-                    perKeyMax: perKeyMax, nowMs: context.nowMs))
+                    batching: batching, nowMs: context.nowMs))
         case .cancel(let id):
             for batch in context.failWaiter(id, with: .cancelled) {
                 lanes[Int(batch.partition)].release(batch.handouts, &context)

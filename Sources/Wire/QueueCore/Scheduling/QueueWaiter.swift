@@ -11,7 +11,7 @@ struct QueueWaiter {
     private(set) var batches: [QueueBatch] = []
     private let max: Int
     private let ackWaitMs: UInt64?
-    private let perKeyMax: Int
+    private let batching: QueueBatching
     private let deadlineMs: UInt64
     /// A waiter with a ticket gathers more messages for a moment after its first ones.
     private var gatherEndMs: UInt64 = 0
@@ -22,13 +22,16 @@ struct QueueWaiter {
     /// Why the last round that had messages for this waiter failed.
     private var fault: QueueFault?
 
-    init(id: UInt64, needsSweep: Bool, max: Int, waitMs: UInt64, ackWaitMs: UInt64?, perKeyMax: Int, nowMs: UInt64) {
+    init(
+        id: UInt64, needsSweep: Bool, max: Int, waitMs: UInt64, ackWaitMs: UInt64?, batching: QueueBatching,
+        nowMs: UInt64
+    ) {
         self.id = id
         isPatient = waitMs >= QueueTuning.shortWaitMs
         ticket = needsSweep || !isPatient ? id : 0
         self.max = max
         self.ackWaitMs = ackWaitMs
-        self.perKeyMax = perKeyMax
+        self.batching = batching
         deadlineMs = nowMs + waitMs
     }
 
@@ -46,7 +49,7 @@ struct QueueWaiter {
         var claim = QueueClaim(
             token: token, count: max - count, bytes: QueueTuning.batchBytesMax - bytes,
             ackWaitMs: ackWaitMs ?? defaultAckWaitMs)
-        (claim.hasMessages, claim.perKeyMax) = (count > 0, perKeyMax)
+        (claim.hasMessages, claim.batching) = (count > 0, batching)
         return claim
     }
 

@@ -5,7 +5,7 @@ import WireTransport
 /// Frees the topic `NAME.dead` of a queue that owns its topic. It touches only that queue's closed letters, and nothing while another
 /// queue or a consumer group uses the topic.
 struct LetterTopic {
-    /// How long a queue's deletion reads letters before it leaves their topic alone, in milliseconds.
+    /// How long a queue's deletion reads letters, after which the unread ones stay, in milliseconds.
     private static let readMsMax: UInt64 = 3_000
 
     private let client: StormoClient
@@ -49,30 +49,39 @@ struct LetterTopic {
             }
             next.expired = LetterExpiry.Mark(closedMs: due.closedMs, bounds: boundsMs)
         }
-        guard next != expiry else { return }
-        try await client.changeRegister(ofTopic: topic.name) { [next, id = topic.id] in
-            if $0.id == id { $0.letters = next }
-        }
+        if next != expiry { try await store(next) }
     }
 
-    /// Returns the topic's id if it holds nothing but the queue's closed letters.
-    func idIfFinished() async throws(ClientError) -> TopicID? {
-        guard logs.indices.allSatisfy({ closed[UInt32($0)] == logs[$0].upperBound }), try await !isShared() else {
-            return nil
-        }
+    /// Prepares the queue's deletion, after which no letter is closed. It leaves the primaries a mark, by which they delete
+    /// the closed ones after their week. Returns the topic's id instead if it has only letters whose week is over.
+    func retire(nowMs: UInt64) async throws(ClientError) -> TopicID? {
+        guard try await !isShared() else { return nil }
         let deadlineMs = SystemClock.monotonicMs + Self.readMsMax
+        var (boundsMs, isAll) = ([UInt64](), true)
         for index in 0..<UInt32(logs.count) {
-            guard try await readOwnLetters(in: index, before: closed[index], deadlineMs: deadlineMs).isAll else {
-                return nil
-            }
+            let own = try await readOwnLetters(in: index, before: closed[index], deadlineMs: deadlineMs)
+            boundsMs.append(own.keptFromMs)
+            isAll = isAll && own.isAll
         }
-        return try await client.offsets(of: topic).map(\.upperBound) == logs.map(\.upperBound) ? topic.id : nil
+        if isAll, closed.closedMs + LetterExpiry.keptMs < nowMs || logs.allSatisfy(\.isEmpty),
+            try await client.offsets(of: topic).map(\.upperBound) == logs.map(\.upperBound)
+        {
+            return topic.id
+        }
+        var last = LetterExpiry()
+        last.expired = LetterExpiry.Mark(closedMs: closed.closedMs, bounds: boundsMs)
+        try await store(last)
+        return nil
+    }
+
+    private func store(_ expiry: LetterExpiry) async throws(ClientError) {
+        try await client.changeRegister(ofTopic: topic.name) { [id = topic.id] in
+            if $0.id == id { $0.letters = expiry }
+        }
     }
 
     private func isShared() async throws(ClientError) -> Bool {
-        let others = try await QueueListing(client: client).all().filter { $0.name != queue }.map(\.definition)
-        if others.contains(where: { $0.topic == topic.name || $0.deadLetterTopic == topic.name }) { return true }
-        return try await GroupListing(client: client).positions(of: nil).contains { $0.partition.topic == topic.id }
+        try await client.unusedTopics(among: [topic.id: topic.name], exceptBy: queue).isEmpty
     }
 
     /// Reads a partition up to the first batch that must stay, and returns an append time that no such batch falls below.
@@ -105,6 +114,17 @@ struct LetterTopic {
 }
 
 extension StormoClient {
+    /// The topics that no consumer group reads, and that no queue but `queue` reads or puts its letters in.
+    func unusedTopics(among names: [TopicID: String], exceptBy queue: String? = nil) async throws(ClientError)
+        -> Set<TopicID>
+    {
+        let others = try await QueueListing(client: self).all().filter { $0.name != queue }.map(\.definition)
+        let named = Set(others.flatMap { [$0.topic, $0.deadLetterTopic] })
+        let unnamed = Set(names.filter { !named.contains($0.value) }.keys)
+        guard !unnamed.isEmpty else { return [] }
+        return unnamed.subtracting(try await GroupListing(client: self).positions(of: nil).map(\.partition.topic))
+    }
+
     /// The offsets that each partition has now.
     func offsets(of topic: TopicInfo) async throws(ClientError) -> [Range<Offset>] {
         try await pipelined(topic.partitions.map(\.index), inFlightMax: QueueLimits.requestsAtOnceMax) {

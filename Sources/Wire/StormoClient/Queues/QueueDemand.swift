@@ -6,6 +6,7 @@ package struct QueueDemand: Sendable {
     let ackWaitMs: UInt64?
     /// Successive messages of one key that an ordered queue may return.
     package var perKeyMax = 1
+    private(set) var isolatesSuspects = true
 
     /// Throws for the first argument that is out of range for every queue.
     package init(max: Int, waitMs: UInt64, ackWaitMs: UInt64?) throws(QueueError) {
@@ -14,6 +15,9 @@ package struct QueueDemand: Sendable {
         if let ackWaitMs { try QueueLimits.check(ackWaitMs: ackWaitMs, ownsTopic: true) }
         (self.max, self.waitMs, self.ackWaitMs) = (max, waitMs, ackWaitMs)
     }
+
+    /// Lets a batch hold any messages of a key, also those that have missed their deadlines.
+    package mutating func fillBatches() { (perKeyMax, isolatesSuspects) = (max, false) }
 }
 
 extension StormoClient {

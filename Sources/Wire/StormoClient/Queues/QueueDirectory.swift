@@ -195,7 +195,8 @@ struct QueueDirectory: Sendable {
                 try await OwnedTopic(client: client, name: definition.topic).delete(topic)
                 await GroupDirectory(client: client).forgetPreviousIncarnations(of: definition.topic)
                 // Letters that cannot be read may be open, and do not hold up the deletion.
-                if let letters = try? await LetterTopic(of: name, definition, client: client)?.idIfFinished() {
+                let letterTopic = try? await LetterTopic(of: name, definition, client: client)
+                if let letters = try? await letterTopic?.retire(nowMs: client.router.nowMs) {
                     try await OwnedTopic(client: client, name: definition.deadLetterTopic).delete(letters)
                 }
             }

@@ -58,7 +58,8 @@ actor QueueEngine {
         if let ackWaitMs = demand.ackWaitMs {
             try QueueLimits.check(ackWaitMs: ackWaitMs, ownsTopic: queue.definition.policy.ownsTopic)
         }
-        let perKeyMax = await permittedPerKey(demand.perKeyMax)
+        let batching = QueueBatching(
+            perKeyMax: await permittedPerKey(demand.perKeyMax), isolatesSuspects: demand.isolatesSuspects)
         guard !Task.isCancelled else { throw .cancelled }
         let number = try admit(waiting: receives.count, "receives")
         var ack: (input: QueueScheduler.Input, result: AsyncStream<Result<[Int], QueueFault>>)?
@@ -77,7 +78,7 @@ actor QueueEngine {
                 handle(
                     .receive(
                         number, max: demand.max, waitMs: demand.waitMs, ackWaitMs: demand.ackWaitMs,
-                        perKeyMax: perKeyMax),
+                        batching: batching),
                     with: ack?.input)
             }
         } onCancel: {

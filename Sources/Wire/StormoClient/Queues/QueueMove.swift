@@ -41,7 +41,7 @@ package struct QueueMove: Sendable {
         max: Int = batchMax, target: (QueueMessage) -> String?, amend: (inout Transaction) -> Void = { _ in }
     ) async throws -> (count: Int, result: TransactionResult)? {
         var demand = try QueueDemand(max: min(max, Self.batchMax), waitMs: 0, ackWaitMs: Self.holdMs)
-        if queue.configuration.ownsTopic { demand.perKeyMax = demand.max }
+        if queue.configuration.ownsTopic { demand.fillBatches() }
         while true {
             try await extendHeld()
             let messages = try await client.receive(from: queue.name, demand).messages

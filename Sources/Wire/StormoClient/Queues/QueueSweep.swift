@@ -69,5 +69,39 @@ extension StormoClient {
         for queue in queues where !Task.isCancelled {
             await QueueSweep(client: self, name: queue.name, definition: queue.definition).run(nowMs: nowMs)
         }
+        try await deleteRetiredLetterTopics(nowMs: nowMs)
+    }
+
+    /// Deletes the topics that a queue's deletion has marked, once their letters' week is over and they hold nothing else. Only
+    /// `LetterTopic.retire` stores an expiry without a mark that ages.
+    private func deleteRetiredLetterTopics(nowMs: UInt64) async throws(ClientError) {
+        var retired: [TopicRegister] = []
+        try await forEachPage(prefix: SystemKeys.topic.key().description) { items throws(ClientError) in
+            for item in items {
+                guard case .value(let bytes) = item.cell.content, let register = TopicRegister(bytes),
+                    let letters = register.letters, letters.ageing == nil, let expired = letters.expired,
+                    expired.closedMs + LetterExpiry.keptMs < nowMs, register.owner == nil,
+                    register.configuration.keepsEverything
+                else { continue }
+                retired.append(register)
+            }
+        }
+        guard !retired.isEmpty else { return }
+        let unused = try await unusedTopics(among: Dictionary(retired.map { ($0.id, $0.name) }) { $1 })
+        for register in retired where unused.contains(register.id) {
+            guard (try? await holdsOnlyExpiredLetters(register)) == true else { continue }
+            try? await OwnedTopic(client: self, name: register.name).delete(register.id)
+        }
+    }
+
+    private func holdsOnlyExpiredLetters(_ register: TopicRegister) async throws(ClientError) -> Bool {
+        guard let expired = register.letters?.expired, let topic = try await topic(register.name),
+            topic.id == register.id
+        else { return false }
+        for index in topic.partitions.map(\.index) {
+            let kept = try await router.find(topic.name, partition: index, .time(expired[index]), incarnation: topic.id)
+            guard kept.offset >= kept.highWatermark else { return false }
+        }
+        return true
     }
 }

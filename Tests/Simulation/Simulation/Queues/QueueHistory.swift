@@ -62,7 +62,7 @@ struct QueueHistory {
             $0.deliveryFailures(plan.policy, isLimited: $0.offset < limitedEnd) + $0.receiptFailures()
         }
         // A message behind a redriven one of its key can move to a shelf, which forgets a single crash.
-        if !plan.policy.ownsTopic, !plan.policy.isOrdered || redrives.isEmpty {
+        if plan.isolatesSuspects, !plan.policy.isOrdered || redrives.isEmpty {
             failures += messages.prefix(Int(limitedEnd)).compactMap { $0.isolationFailure(plan.policy) }
         }
         for message in messages {

@@ -17,6 +17,13 @@ struct QueuePlan: Sendable {
     var batchMax = 3
     /// Those of one key among them.
     var perKeyMax = 1
+    /// False for the receives of SQS.
+    var isolatesSuspects = true
+
+    func batching(perKeyMax: Int) -> QueueBatching {
+        QueueBatching(perKeyMax: perKeyMax, isolatesSuspects: isolatesSuspects)
+    }
+
     var keys = 4
     /// Records that are published while the faults last, at most.
     var recordsMax = 100
@@ -72,6 +79,7 @@ extension Scenario {
         plan.policy.ownsTopic = plan.cleanup != .compaction && dice.chance(0.35)
         if plan.policy.ownsTopic, plan.cleanup == .none, dice.chance(0.7) { plan.policy.lagMin = dice.pick(1...4) }
         if plan.policy.isOrdered, dice.chance(0.5) { plan.perKeyMax = dice.pick(2...6) }
+        if plan.policy.ownsTopic { plan.isolatesSuspects = dice.chance(0.5) }
         queues = plan
     }
 }

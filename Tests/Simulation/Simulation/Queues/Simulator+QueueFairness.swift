@@ -55,7 +55,9 @@ extension Simulator {
         for _ in 0..<2 {
             let number = nextQueueRequest()
             queues.gateways[gateway].receives[number] = 0
-            handle(.receive(number, max: 2, waitMs: waitMs, ackWaitMs: Self.slowMs, perKeyMax: 2), at: gateway, plan)
+            handle(
+                .receive(number, max: 2, waitMs: waitMs, ackWaitMs: Self.slowMs, batching: plan.batching(perKeyMax: 2)),
+                at: gateway, plan)
         }
         _ = cluster.run(forMs: waitMs + 2 * schedulerPatienceMs) { queues.gateways[gateway].receives.isEmpty }
         guard let first = queues.held[0].first, isStale(.ack, first, through: gateway, plan) == false,
@@ -116,7 +118,9 @@ extension Simulator {
         let number = nextQueueRequest()
         queues.held[0] = []
         queues.gateways[gateway].receives[number] = 0
-        handle(.receive(number, max: max, waitMs: 0, ackWaitMs: ackWaitMs, perKeyMax: perKeyMax), at: gateway, plan)
+        handle(
+            .receive(number, max: max, waitMs: 0, ackWaitMs: ackWaitMs, batching: plan.batching(perKeyMax: perKeyMax)),
+            at: gateway, plan)
         _ = cluster.run(forMs: 2 * schedulerPatienceMs) { queues.gateways[gateway].receives[number] == nil }
         return exchange(&queues.held[0], with: [])
     }

@@ -104,7 +104,7 @@ extension Simulator {
         for output in queues.gateways[index].scheduler.handle(input, at: now) {
             switch output {
             case .received(let number, let result):
-                deliver(((try? result.get()) ?? []).flatMap(\.handouts), number, at: index)
+                deliver(((try? result.get()) ?? []).flatMap(\.handouts), number, at: index, plan)
             case .settled(let number, let result): recordSettlement(number, stale: try? result.get(), at: index, plan)
             case .request(_, .round(let request)): startRound(request, at: index, plan)
             case .request(_, .readState): call(.readState, .read, at: index, plan)
@@ -128,7 +128,7 @@ extension Simulator {
 
     // MARK: Answers to workers
 
-    private func deliver(_ handouts: [QueueHandout], _ number: UInt64, at index: Int) {
+    private func deliver(_ handouts: [QueueHandout], _ number: UInt64, at index: Int, _ plan: QueuePlan) {
         guard let worker = queues.gateways[index].receives.removeValue(forKey: number) else {
             return fail("answers", "a receive is answered twice")
         }
@@ -137,8 +137,8 @@ extension Simulator {
             guard handout.record == queues.log.record(at: id.offset), let planned = queues.leases[id] else {
                 return fail("answers", "offset \(id.offset) has another's record, or no lease")
             }
-            if queues.policy.ownsTopic, QueueToken.isAlone(id.token) {
-                fail("batches", "offset \(id.offset) of an owning queue goes alone")
+            if !plan.isolatesSuspects, QueueToken.isAlone(id.token) {
+                fail("batches", "offset \(id.offset) goes alone to a receiver of whole batches")
             }
             statistics.add(.operations, "messages delivered")
             queues.history.deliveries.append(

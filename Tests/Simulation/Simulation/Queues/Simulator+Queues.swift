@@ -90,7 +90,8 @@ extension Simulator {
         let perKeyMax = isStormy && plan.perKeyMax > 1 ? queues.dice.pick(1...plan.perKeyMax) : 1
         handle(
             .receive(
-                number, max: queues.dice.pick(1...plan.batchMax), waitMs: waitMs, ackWaitMs: nil, perKeyMax: perKeyMax),
+                number, max: queues.dice.pick(1...plan.batchMax), waitMs: waitMs, ackWaitMs: nil,
+                batching: plan.batching(perKeyMax: perKeyMax)),
             at: gateway,
             plan)
     }

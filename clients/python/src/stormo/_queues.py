@@ -10,7 +10,7 @@ from ._checks import ACK_WAIT, MAX_RUN, RECEIVE_WAIT, RETRY_DELAY, check_choice,
 from ._documents import Document, from_fields, optional_time, present, segment
 from ._effects import Plan, Source
 from ._schedules import time_text
-from ._session import Request, Safety, Session
+from ._session import Request, Safety, Session, log
 from ._topics import Record, record_fields
 
 # The most receipts or ids in one request.
@@ -143,12 +143,16 @@ def seek_queue(
 ) -> Plan[None]:
     """Moves a queue, or one of its partitions, to either end of its topic, to an offset or to a time.
 
-    Every record from there on is delivered afresh, even if it was acknowledged, and no earlier one is.
+    Every record from there on is delivered afresh, even if it was acknowledged, and no earlier one is. For an offset outside a
+    partition's records, the queue goes to their nearer end, and the client logs a warning.
     """
     session = session.limited(timeout)
     check_number("partition", partition)
     body = _seek_target(to) | present(partition=partition)
-    yield from session.call(Request("POST", f"{_path(queue)}/seek", Safety.KEYED, body))
+    document = yield from session.call(Request("POST", f"{_path(queue)}/seek", Safety.KEYED, body))
+    went = [f"{place['partition']}@{place['offset']}" for place in document["positions"] if place["offset"] != to]
+    if went and "offset" in body:
+        log.warning("queue %s: offset %s is outside the records, so the seek went to %s", queue, to, ", ".join(went))
 
 
 def _seek_target(to: object) -> Document:

@@ -38,6 +38,8 @@ SILENCE_MAX = 25.0
 CLEANUP_MAX = 5.0
 # A repetition usually settles a 504. A gateway that says so this often cannot find out.
 UNKNOWN_RESPONSES_MAX = 3
+# A fresh key has its majority by chance, so this many refusals with `Retry-After: 0` do not lengthen the pauses.
+PROMPT_RETRIES_MAX = 16
 # A call that repeats itself after conflicts begins no round after this share of its timeout, so that the last one can end.
 CONFLICTS_SHARE = 0.75
 # A proxy that refuses so many attempts has lost all its gateways.
@@ -140,7 +142,7 @@ class Session:
         self.traceparent: str | None = None
         self.runtime = runtime
         self.write_ids = WriteIds()
-        # Whether a request fails as soon as no gateway accepts a connection, for a caller that has a retry policy of its own.
+        # Whether a request fails as soon as no gateway accepts a connection or the disks are full, for a caller with its own retries.
         self.fails_fast = False
         # The session that belongs to no call.
         self.root = self
@@ -355,6 +357,8 @@ class Session:
             advice = " (this client has no token: pass token=)" if outcome.status == 401 and not has_token else ""
             error.args = (f"{attempts.what}: {error}{advice}",)
         attempts.record_problem(index, outcome, error, self.runtime.now())
+        if self.fails_fast and error.code == "read_only":
+            attempts.abandon()
         if self.fails_fast and outcome.status == 503 and not is_problem(problem) and attempts.count >= PROXY_REFUSALS_MAX:
             attempts.give_up(index)
 
@@ -389,7 +393,7 @@ class Attempts:
         self._problem: Mapping[str, object] = {}
         self._retry_after = 0.0
         self.count = 0
-        self._unknown_responses = 0
+        self._unknown_responses = self._prompt_retries = 0
         self._may_have_applied = False
         self._is_retry = False
 
@@ -418,10 +422,15 @@ class Attempts:
         if len(self._given_up) == len(self._gateways):
             raise self._failure()
 
+    def abandon(self) -> None:
+        raise self._failure()
+
     def record_problem(self, index: int, response: Response, error: StormoError, now: float) -> None:
         retry_after = response.retry_after or ""
         delay = float(retry_after) if retry_after.isdecimal() else 0.0
         self._postpone(index, str(error), now + delay)
+        if retry_after == "0" and error.code == "no_quorum" and self._prompt_retries < PROMPT_RETRIES_MAX:
+            self._prompt_retries += 1
         if isinstance(error, OutcomeUnknown):
             self._may_have_applied = True
             self._problem = error.problem
@@ -456,7 +465,7 @@ class Attempts:
 
     def _postpone(self, index: int, reason: str, earliest: float) -> None:
         self._reasons[index] = reason
-        self._ready_at[index] = earliest + pause(self.count // len(self._gateways))
+        self._ready_at[index] = earliest + pause((self.count - self._prompt_retries) // len(self._gateways))
         self.count += 1
 
     @property

@@ -6,7 +6,8 @@ app = Celery("tasks", broker=url, backend=url)
 
 from ._backend import Backend
 from ._startup import register as _register
+from ._transport import TLSTransport, Transport
 
-__all__ = ["Backend"]
+__all__ = ["Backend", "TLSTransport", "Transport"]
 
 _register()

@@ -8,16 +8,18 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Any
 
-from .. import Message, OutcomeUnknown
+from .. import Message, OutcomeUnknown, Unavailable
 from . import _envelopes, _revocations
-from ._broadcasts import Subscription, is_event_exchange, log_of
+from ._broadcasts import is_command_exchange, is_event_exchange, is_reply_exchange, log_of
 from ._consumer import Consumer
 from ._envelopes import Envelope
 from ._events import buffer_of
 from ._libraries import OperationalError, RPCBackend, current_app, to_rabbitmq_queue_arguments, virtual
-from ._requests import log
+from ._requests import is_disk_full, log
 from ._sending import Sender
+from ._subscription import Subscription
 from ._topology import Topology, match
+from ._worker import this_worker
 
 # Celery names a caller's queue of results by a UUID of version 3 or 5.
 _REPLY_QUEUE = re.compile(r"[0-9a-f]{8}-[0-9a-f]{4}-[35][0-9a-f]{3}-[0-9a-f]{4}-[0-9a-f]{12}")
@@ -108,8 +110,9 @@ class Channel(virtual.Channel):  # type: ignore[misc, unused-ignore]
             raise ValueError(f"the exchange {exchange} has the type {kind}; Stormo has direct, topic and fanout")
         if temporary and temporary.subscribes_to(declared):
             if exchange not in temporary.subscriptions:
-                self._topology.change_routes(exchange, lambda routes: replace(routes, type=kind, is_broadcast=True))
-                temporary.subscriptions[exchange] = Subscription(log_of(self._topology.address, exchange))
+                source = log_of(self._topology.address, exchange)
+                announce = partial(self._topology.change_routes, exchange, lambda routes: replace(routes, type=kind, is_broadcast=True))
+                temporary.subscriptions[exchange] = Subscription(source, queue, self._inbox, announce)
             temporary.subscriptions[exchange].bind(routing_key)
             return
         if temporary and temporary.expires:
@@ -150,13 +153,19 @@ class Channel(virtual.Channel):  # type: ignore[misc, unused-ignore]
         except OutcomeUnknown as error:
             # kombu would repeat the publish after a connection error, and the task could run twice.
             raise OperationalError(str(error)) from error
+        except Unavailable as error:
+            # A worker would connect again without end, instead of running the tasks that fill the disks.
+            is_control = is_command_exchange(exchange or "") or is_reply_exchange(exchange or "")
+            if not (is_control and is_disk_full(error) and this_worker().is_caller):
+                raise
+            log.warning("A message to %s is dropped: %s", exchange, error)
 
     def _route(self, message: Envelope, exchange: str, routing_key: str, sender: Sender) -> None:
         address = self._topology.address
         if is_event_exchange(exchange):
             buffer_of(address, exchange).add(routing_key, _envelopes.encode(message))
             return
-        if exchange.endswith(".pidbox") and not exchange.startswith("reply."):
+        if is_command_exchange(exchange):
             _revocations.record(address, self._topology.client, message)
         routes = self._topology.routes_for(exchange, routing_key)
         for queue in (queues := routes.queues_for(routing_key)):
@@ -178,7 +187,7 @@ class Channel(virtual.Channel):  # type: ignore[misc, unused-ignore]
         self._receivers[queue] = (callback, no_ack)
         for exchange, subscription in self._subscriptions(queue).items():
             kind = self.state.exchanges[exchange]["type"]
-            subscription.start(self._inbox, partial(self._deliver_broadcast, queue, kind, subscription))
+            subscription.start(partial(self._deliver_broadcast, queue, kind, subscription))
         if not self._subscriptions(queue):
             self._keep(queue)
             self._started_consumer().add_queue(queue)

@@ -1,12 +1,13 @@
 """Receives the messages of a channel's work queues, in threads beside Celery's event loop."""
 
+import math
 import threading
 import time
 from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
-from typing import Any
+from typing import Any, Literal, TypeAlias
 
 from .. import Message, NotFound, StormoError, Unavailable
 from .._http import now
@@ -17,7 +18,11 @@ from ._leases import TICK, leases_of
 from ._ledger import Settlement, Verb
 from ._parts import Parts, is_reference
 from ._requests import OUTAGES, SHORT_TIMEOUT, broker_client, is_stopping, log
-from ._topology import LEASE_DEFAULT, Topology
+from ._topology import LEASE_DEFAULT, PARTITION_PLACES, Topology
+from ._worker import this_worker
+
+# Whether a reserved task may start. A dropped one concerns no other task, whereas a disconnection returns all.
+Clearance: TypeAlias = Literal["start", "dropped", "disconnected"]
 
 # The most messages that a channel holds if its prefetch count sets no limit.
 HELD_DEFAULT_MAX = 1000
@@ -29,6 +34,8 @@ RECEIVE_WAIT = 2.0
 RECEIVE_LINGER = 0.02
 # Celery adds and removes its queues one by one. The receivers that this replaces at once send no request.
 START_DELAY = 0.05
+# How often a worker may warn that a queue's partition is full.
+WARNING_INTERVAL = 300.0
 
 
 class Consumer:
@@ -47,6 +54,12 @@ class Consumer:
         self._leases = leases_of(topology.address)
         self._ledger, self._room_changed = self._leases.ledger, self._leases.room_changed
         self._capacity = HELD_DEFAULT_MAX
+        self._worker = this_worker()
+        # The messages in the inbox.
+        self._undelivered = 0
+        # The room that each waiting receiver needs.
+        self._wanted: list[int] = []
+        self._warn_at: dict[str, float] = {}
         self._closed = threading.Event()
         self._is_disconnected = False
         # The early acknowledgements of the event loop's present turn, by queue.
@@ -65,7 +78,12 @@ class Consumer:
 
     @property
     def _room(self) -> int:
-        return self._ledger.room(self, self._capacity)
+        room = self._ledger.room(self, self._capacity)
+        if not (reserve := self._worker.reserve) or self._capacity <= reserve.size:
+            return room
+        # A task that consumes messages itself must not wait for the pool.
+        waiting = self._undelivered + (reserve.count_waiting() if self.serves_worker else 0)
+        return max(0, min(room, reserve.room(min(waiting, self._ledger.count_held(self)))))
 
     def set_prefetch_count(self, count: int) -> None:
         with self._room_changed:
@@ -100,16 +118,26 @@ class Consumer:
     def holds(self, tag: str) -> bool:
         return self._ledger.find(tag, self) is not None
 
-    def may_start(self, tag: str, acks_early: bool) -> bool:
-        """Returns False, and disconnects, if another worker could start the task too."""
+    def is_refused(self, tag: str) -> bool:
+        return bool((held := self._ledger.find(tag, self)) and held.is_lost)
+
+    def clear_start(self, tag: str, acks_early: bool) -> Clearance:
+        """Disconnects if it is unknown whether another worker could start the task too."""
         try:
             if acks_early and not self._is_disconnected:
                 self._leases.early_acks.connect()
-            if not self._ledger.may_start(tag, self, now()):
-                raise Unavailable("the lease of a reserved task is in doubt")
+            with self._room_changed:
+                if self._ledger.drop_if_refused(tag, self):
+                    self._wake_receivers()
+                    return "dropped"
+                if not self._ledger.may_start(tag, self, now()):
+                    raise Unavailable("the lease of a reserved task is in doubt")
         except StormoError as error:
             self.disconnect(error)
-        return not self._is_disconnected
+        return "disconnected" if self._is_disconnected else "start"
+
+    def wake_loop(self) -> None:
+        self._inbox.post([])
 
     def start(self, tag: str, is_running: Callable[[], bool]) -> None:
         with self._room_changed:
@@ -117,8 +145,7 @@ class Consumer:
 
     def acknowledge(self, tag: str, loop: Any = None) -> None:
         """Only the acknowledgement of a task that has run may wait. Given an event loop, those of one turn share a request."""
-        held = self._ledger.find(tag, self)
-        if not (settlement := self.settle(tag, "ack")) or not held or held.is_running:
+        if not (held := self._ledger.find(tag, self)) or not (settlement := self.settle(tag, "ack")) or held.is_running:
             return
         if not loop:
             self._write_acks({settlement.message.queue: [settlement]})
@@ -139,8 +166,7 @@ class Consumer:
             if not self._ledger.has_settlements:
                 self._leases.settled.notify()
             settlement = self._ledger.settle(tag, self, verb, reason)
-            if self._room == 1 or self._is_half_free():
-                self._room_changed.notify_all()
+            self._wake_receivers()
         return settlement
 
     def disconnect(self, error: StormoError) -> None:
@@ -181,13 +207,20 @@ class Consumer:
                 self._inbox.repeat("receipt of tasks", partial(self._receive, group, stop), stop, delay=START_DELAY)
             )
 
-    def _is_half_free(self) -> bool:
-        return self._room * 2 >= self._capacity
+    def _await_room(self, wanted: int, stop: threading.Event, timeout: float | None = None) -> None:
+        self._wanted.append(wanted)
+        self._room_changed.wait_for(lambda: self._room >= wanted or stop.is_set(), timeout)
+        self._wanted.remove(wanted)
+
+    def _wake_receivers(self) -> None:
+        if self._wanted and self._room >= min(self._wanted):
+            self._room_changed.notify_all()
 
     def _receive(self, group: dict[str, tuple[str, ...]], stop: threading.Event) -> None:
         with self._room_changed:
-            self._room_changed.wait_for(lambda: self._room or stop.is_set())
-            self._room_changed.wait_for(lambda: self._is_half_free() or stop.is_set(), RECEIVE_LINGER)
+            self._await_room(1, stop)
+            reserve = self._worker.reserve
+            self._await_room(math.ceil(min(self._capacity, reserve.size if reserve else math.inf) / 2), stop, RECEIVE_LINGER)
             room = min(self._room, BATCH_MAX)
         if stop.is_set() or not room:
             return
@@ -204,16 +237,31 @@ class Consumer:
             self.disconnect(error)
             raise
         if not messages:
+            self._warn_of_full_partitions(group)
             return
         # A receive prefers its first queue, so the one that was served goes last.
         name = names[messages[0].queue]
         group[name] = group.pop(name)
         # The response may have waited while the process stood still.
         admitted = self._admit(messages, lease, min(now(), began + RECEIVE_WAIT))
-        if name in self._queues:
-            self._inbox.post([partial(self._hand_over, name, tag, message) for tag, message in admitted])
-        else:
+        self._worker.await_commands()
+        if name not in self._queues:
             self._release(admitted)
+            return
+        with self._room_changed:
+            self._undelivered += len(admitted)
+        self._inbox.post([partial(self._hand_over, name, tag, message) for tag, message in admitted])
+
+    def _warn_of_full_partitions(self, group: dict[str, tuple[str, ...]]) -> None:
+        for name in group:
+            if self._topology.queue(name).is_crowded and now() >= self._warn_at.get(name, 0):
+                self._warn_at[name] = now() + WARNING_INTERVAL
+                log.warning(
+                    "This worker gets no tasks of %s, because workers hold all %d places of their partition. Producers use more "
+                    'partitions with broker_transport_options = {"keep_order": False}.',
+                    name,
+                    PARTITION_PLACES,
+                )
 
     def _admit(self, messages: list[Message], lease: float, since: float) -> list[tuple[str, Message]]:
         """Returns the messages to deliver, each with its whole content."""
@@ -242,18 +290,25 @@ class Consumer:
 
     def _hand_over(self, name: str, tag: str, message: Message) -> bool:
         with self._room_changed:
+            self._undelivered -= 1
             if not self._ledger.deliver(tag, self):
                 return False
+            # Celery may keep this task where it needs no slot.
+            if not self._undelivered:
+                self._wake_receivers()
         if name in self._queues:
             return self._deliver(name, tag, message)
         self.settle(tag, "release")
         return False
 
     def _review_queues(self) -> None:
-        """Follows the queues' levels and ack waits."""
+        """Follows the worker's rate, and the queues' levels and ack waits."""
         if self._closed.wait(TICK):
             return
+        if reserve := self._worker.reserve:
+            reserve.follow_rate(now())
         with self._room_changed:
+            self._wake_receivers()
             names = list(self._queues)
         for name in names:
             # The receivers report an outage.

@@ -1,5 +1,6 @@
 """A message as a record: kombu's JSON envelope, whose `body` is Base64."""
 
+import json as plain_json
 from datetime import datetime, timezone
 from typing import Any, TypeAlias
 
@@ -16,7 +17,8 @@ def encode(envelope: Envelope) -> bytes:
 def decode(data: bytes, tag: str, *, is_redelivered: bool = False) -> Envelope:
     """Raises ValueError for a record that another kind of program has published."""
     try:
-        envelope: Envelope = json.loads(data)
+        # kombu's decoder calls a hook for each object, which only its typed values need.
+        envelope: Envelope = json.loads(data) if b'"__type__"' in data else plain_json.loads(data)
         envelope["properties"]["delivery_tag"] = tag
         envelope["properties"]["delivery_info"]["redelivered"] = is_redelivered
         if not isinstance(envelope["headers"], dict):

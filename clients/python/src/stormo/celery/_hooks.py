@@ -1,17 +1,19 @@
 """Wraps the steps of Celery for which it asks neither the transport nor the backend. Other brokers and backends are not affected."""
 
+import time
 import weakref
 from collections.abc import Callable
 from functools import wraps
 from typing import Any
 
-from .. import StormoError
+from .. import Unavailable
 from ._backend import Backend
 from ._channel import Channel
 from ._chords import Header
 from ._consumer import Consumer
 from ._libraries import ResultSet, group, signals, worker_state
 from ._sending import batched
+from ._worker import this_worker
 
 
 def install() -> None:
@@ -32,21 +34,36 @@ class StartGuard:
         self._consumer, self._forks = consumer, worker.pool.uses_semaphore
         # The loop hears of a child's start, and no task can block it.
         self._loop = worker.hub if self._forks else None
+        self._semaphore = worker.controller.semaphore if self._forks else None
         self._tag, self._acks_early = request.message.delivery_tag, not request.task.acks_late
         request.execute_using_pool, request.on_accepted = self._execute, self._accept
 
     def _execute(self, pool: Any, **options: Any) -> Any:
-        """A child process asks nobody before it starts. The reconnection frees the place of a task that is dropped here."""
-        if self._forks and not self._consumer.may_start(self._tag, self._acks_early):
-            return None
+        """A child process asks nobody before it starts. The solo pool would end the worker's loop with an error of `_accept`."""
         request = self._request()
+        if (reserve := this_worker().reserve) and request.eta and request in reserve.due_countdowns:
+            reserve.due_countdowns.discard(request)
+            # Celery's loop fires ten timers, and then sleeps for a second.
+            self._consumer.wake_loop()
+        if (self._forks or self._consumer.is_refused(self._tag)) and not self._clear_start():
+            return None
         return type(request).execute_using_pool(request, pool, **options)
+
+    def _clear_start(self) -> bool:
+        if (clearance := self._consumer.clear_start(self._tag, self._acks_early)) == "start":
+            return True
+        worker_state.task_ready(self._request())
+        # A reconnection frees all places. Freeing this one at once would recurse through the tasks that wait for it.
+        if clearance == "dropped" and self._loop and self._semaphore:
+            self._loop.call_soon(self._semaphore.release)
+            self._consumer.wake_loop()
+        return False
 
     def _accept(self, *arguments: Any) -> None:
         """The other pools call it in the task's own thread."""
         request = self._request()
-        if not self._forks and not self._consumer.may_start(self._tag, self._acks_early):
-            raise StormoError(f"the task {request.id} does not start here, because it returns to its queue")
+        if not self._forks and not self._clear_start():
+            raise Unavailable(f"the task {request.id} does not start here, because this worker no longer holds it")
         if self._acks_early:
             self._consumer.acknowledge(self._tag, self._loop)
         else:
@@ -54,7 +71,11 @@ class StartGuard:
         type(request).on_accepted(request, *arguments)
 
     def _is_running(self) -> bool:
-        return self._request() in worker_state.active_requests
+        """At a reconnection, the pool of Celery 5.4 forgets its children's tasks, which then stay active and are never settled."""
+        if (request := self._request()) not in worker_state.active_requests:
+            return False
+        job = request._apply_result and request._apply_result()
+        return not self._forks or bool(job and job._job in job._cache)
 
 
 def _guard_request(sender: Any, request: Any, **_: Any) -> None:
@@ -62,6 +83,9 @@ def _guard_request(sender: Any, request: Any, **_: Any) -> None:
     if isinstance(message.channel, Channel) and (consumer := message.channel.holder_of(message.delivery_tag)):
         consumer.serves_worker = True
         StartGuard(request, consumer, sender)
+        is_due = request.eta and request.eta.timestamp() <= time.time() and not sender.task_buckets.get(request.name)
+        if is_due and (reserve := this_worker().reserve):
+            reserve.due_countdowns.add(request)
 
 
 def _sending_together(apply_async: Callable[..., Any]) -> Callable[..., Any]:

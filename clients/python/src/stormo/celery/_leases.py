@@ -130,7 +130,7 @@ class Leases:
         with self.lock:
             lost = self.ledger.renew(messages, stale, sent_at)
         if lost:
-            log.warning("The lease of %d tasks of %s has ended, so another worker may run them", lost, queue)
+            log.warning("%d tasks of %s were purged, or their lease has ended so that another worker may run them", lost, queue)
 
     @contextmanager
     def _reporting_outage(self) -> Iterator[None]:

@@ -65,6 +65,9 @@ class Ledger(Generic[Owner]):
     def room(self, owner: Owner, capacity: int) -> int:
         return 0 if self.is_full else max(0, capacity - self._counts[owner])
 
+    def count_held(self, owner: Owner) -> int:
+        return self._counts[owner]
+
     @property
     def is_full(self) -> bool:
         return len(self._settlements) >= SETTLEMENTS_MAX
@@ -104,6 +107,13 @@ class Ledger(Generic[Owner]):
         held.is_delivered = True
         return True
 
+    def drop_if_refused(self, tag: str, owner: Owner) -> bool:
+        """Forgets a reserved task that was purged, or that another worker has got."""
+        if not (held := self.find(tag, owner)) or not held.is_lost:
+            return False
+        self._remove(tag, owner)
+        return True
+
     def may_start(self, tag: str, owner: Owner, now: float) -> bool:
         return bool((held := self.find(tag, owner)) and held.is_safe(now))
 
@@ -114,11 +124,14 @@ class Ledger(Generic[Owner]):
     def settle(self, tag: str, owner: Owner, verb: Verb, reason: str | None = None) -> Settlement | None:
         if not self.find(tag, owner):
             return None
+        settlement = self._settlements[tag] = Settlement(verb, self._remove(tag, owner).message, reason)
+        return settlement
+
+    def _remove(self, tag: str, owner: Owner) -> Held[Owner]:
         self._counts[owner] -= 1
         if not self._counts[owner]:
             del self._counts[owner]
-        settlement = self._settlements[tag] = Settlement(verb, self._held.pop(tag).message, reason)
-        return settlement
+        return self._held.pop(tag)
 
     def close(self, owner: Owner, now: float, keeps_running: bool) -> None:
         """A task that Celery has got may have begun, so its attempt counts and it returns as redelivered."""
@@ -136,8 +149,8 @@ class Ledger(Generic[Owner]):
                 self.settle(tag, held.owner, "nack")
 
     def owners_in_doubt(self, now: float) -> set[Owner]:
-        """Returns those that have reserved a task which another worker may have by now."""
-        return {held.owner for held in self._held.values() if not held.is_running and not held.is_safe(now)}
+        """Returns those that have reserved a task which another worker may have by now. A refused lease is not in doubt."""
+        return {held.owner for held in self._held.values() if not (held.is_running or held.is_lost or held.is_safe(now))}
 
     def due_extensions(self, now: float) -> list[Held[Owner]]:
         """All leases are extended when one is due, so that they share requests."""

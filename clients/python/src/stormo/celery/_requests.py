@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterator
 from functools import lru_cache
 from typing import TypeVar
 
-from .. import Client, Conflict, NotFound, OutcomeUnknown, Unavailable
+from .. import Client, Conflict, NotFound, OutcomeUnknown, StormoError, Unavailable
 from .._queues import BATCH_MAX
 from ._address import Address
 from ._libraries import current_task, worker_state
@@ -23,6 +23,7 @@ TIMEOUT = 30.0
 # For requests that are repeated anyway, or that only save others a wait.
 SHORT_TIMEOUT = 5.0
 RETRY_PAUSE = 1.0
+RECONNECT_PAUSE = 0.1
 # Celery fails and acknowledges a task whose result or successor cannot be stored, so a running task waits this long.
 TASK_PATIENCE = 900.0
 CLIENTS_MAX = 64
@@ -37,7 +38,7 @@ def client_of(address: Address, timeout: float = TIMEOUT) -> Client:
 
 
 def broker_client(address: Address, timeout: float = SHORT_TIMEOUT) -> Client:
-    """Its requests fail as soon as no gateway accepts a connection, so that Celery's retry policies decide."""
+    """Its requests fail as soon as no gateway accepts a connection or the disks are full, so that Celery's retry policies decide."""
     return _failing_fast(address, timeout, os.getpid())
 
 
@@ -46,6 +47,26 @@ def _failing_fast(address: Address, timeout: float, _pid: int) -> Client:
     client = client_of.__wrapped__(address, timeout)
     client._shell.session.fails_fast = True
     return client
+
+
+def reach_cluster(address: Address, timeout: float, patience: float = 0) -> None:
+    """Raises unless a gateway serves a read. Refused connections are tried again for `patience` seconds."""
+    client, deadline = broker_client(address, timeout), time.monotonic() + patience
+    while True:
+        try:
+            persist(lambda: client.get(address.key("probe")))
+            return
+        except OUTAGES:
+            # kombu connects without end to send a reply or a first event, also in the loop of a worker that is to stop.
+            if threading.current_thread() is threading.main_thread() and not is_in_task():
+                worker_state.maybe_shutdown()
+            if time.monotonic() >= deadline:
+                raise
+        time.sleep(RECONNECT_PAUSE)
+
+
+def is_disk_full(error: StormoError) -> bool:
+    return error.code == "read_only"
 
 
 def batches(items: list[T]) -> Iterator[list[T]]:
@@ -109,5 +130,7 @@ def persist_once(write: Callable[[str | None], T], inquiries: int = 0) -> T:
             if is_in_task() and time.monotonic() < deadline:
                 log.warning("The task %s waits for the cluster: %s", current_task.request.id, error)
             elif not unknown or (inquiries := inquiries - 1) < 0:
+                if unknown and unknown is not error:
+                    unknown.args = (f"{unknown}, and then {error}",)
                 raise unknown or error from None
         time.sleep(RETRY_PAUSE)

@@ -2,9 +2,10 @@
 
 import time
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from contextvars import ContextVar
 from dataclasses import dataclass, replace
+from functools import partial
 from typing import Any
 
 from .. import NewRecord, NotFound, Publish, Unavailable
@@ -14,7 +15,7 @@ from ._chords import Header
 from ._envelopes import Envelope
 from ._libraries import OperationalError, retry_over_time
 from ._parts import DELAYED_BYTES_MAX, WHOLE_BYTES_MAX, Parts
-from ._requests import OUTAGES, SHORT_TIMEOUT, broker_client, persist_once
+from ._requests import OUTAGES, SHORT_TIMEOUT, broker_client, persist_once, reach_cluster
 from ._topology import Topology
 
 # Records of one key share a partition, and keep their order.
@@ -95,9 +96,18 @@ class Batch:
         waiting, self._records, self._bytes = self._records, {}, 0
         try:
             for (sender, name, _), records in waiting.items():
-                retry_over_time(sender.publish, Unavailable, args=(name, records), **self._retry_policy)
+                pause = partial(_pause_before_retry, sender)
+                retry_over_time(sender.publish, Unavailable, args=(name, records), errback=pause, **self._retry_policy)
         except OUTAGES as error:
             raise OperationalError(str(error)) from error
+
+
+def _pause_before_retry(sender: Sender, _error: Exception, intervals: Iterator[float], retries: int) -> float:
+    """The first retry waits for a gateway that restarts, as that of a single task does."""
+    if not retries:
+        with suppress(*OUTAGES):
+            reach_cluster(sender.topology.address, sender.timeout, patience=sender.timeout)
+    return next(intervals)
 
 
 _batch: ContextVar[Batch | None] = ContextVar("batch", default=None)

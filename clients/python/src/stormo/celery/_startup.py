@@ -7,14 +7,15 @@ from contextlib import contextmanager
 from functools import partial
 from typing import Any
 
-from .. import Denied, StormoError
+from .. import Denied, StormoError, Unavailable
 from . import _events, _hooks, _leases
 from ._address import Address, parse_urls
 from ._backend import Backend
 from ._libraries import BACKEND_ALIASES, TRANSPORT_ALIASES, Gossip, Mingle, signals
-from ._requests import OUTAGES, client_of, log, repeat
+from ._requests import OUTAGES, TIMEOUT, broker_client, client_of, is_disk_full, log, repeat
 from ._sweeper import Sweeper
 from ._transport import TLSTransport, Transport
+from ._worker import this_worker
 
 # The seconds for which a starting worker tries to reach a gateway.
 START_TIMEOUT = 10.0
@@ -51,6 +52,7 @@ def _start_sweeper(sender: Any, **_: Any) -> None:
 
 def _check_worker(sender: Any, **_: Any) -> None:
     app = sender.app
+    this_worker().begin(sender.concurrency)
     with app.connection_for_read() as connection:
         if isinstance(connection.transport, Transport):
             with _exit_on_failure(app, "broker"):
@@ -65,7 +67,14 @@ def _check_worker(sender: Any, **_: Any) -> None:
 
 
 def _probe(address: Address) -> None:
-    client_of(address, START_TIMEOUT).put(address.key("probe"), True, ttl=PROBE_TTL)
+    """A worker frees space, so full disks do not stop it. The gateway has checked the grant by then."""
+    client_of(address, START_TIMEOUT).get(key := address.key("probe"))
+    try:
+        broker_client(address, TIMEOUT).put(key, True, ttl=PROBE_TTL)
+    except Unavailable as error:
+        if not is_disk_full(error):
+            raise
+        log.warning("The cluster's disks are full, so it stores no results, commands or new tasks: %s", error)
 
 
 @contextmanager

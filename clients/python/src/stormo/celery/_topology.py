@@ -21,6 +21,8 @@ SETTINGS_AGE_MAX = 10.0
 ROUTES_AGE_MAX = 1.0
 # The lease of a queue whose ack wait is 0.
 LEASE_DEFAULT = 30.0
+# The most messages of one partition that workers can hold.
+PARTITION_PLACES = 4096
 
 
 @dataclass(frozen=True)
@@ -31,6 +33,8 @@ class WorkQueue:
     max_priority: int
     lease: float
     read_at: float
+    # Whether tasks of the lowest level waited while workers held as many as one partition can give.
+    is_crowded: bool
 
     def level_for(self, priority: object) -> str:
         if not self.max_priority or not isinstance(priority, int):
@@ -165,10 +169,11 @@ class Topology:
         if stored < max_priority:
             stored = self.client.update(self._priority_key(name), lambda value: max(value, max_priority), default=0)
         levels = tuple(self.address.queue(name, level) for level in range(min(stored, LEVELS_MAX) + 1))
-        lease = self.create(levels[0], self.address.dead_letters(name))["ack_wait_sec"] or LEASE_DEFAULT
+        lowest = self.create(levels[0], self.address.dead_letters(name))
         for level in levels[max(1, existing) :]:
             self.create(level, self.address.dead_letters(name))
-        return WorkQueue(levels, stored, lease, time.monotonic())
+        is_crowded = bool(lowest["ready"]) and lowest["in_flight"] + lowest["delayed"] >= PARTITION_PLACES
+        return WorkQueue(levels, stored, lowest["ack_wait_sec"] or LEASE_DEFAULT, time.monotonic(), is_crowded)
 
     def _stored_priority(self, name: str) -> int:
         entry = self.client.get(self._priority_key(name))

@@ -1,17 +1,20 @@
 """kombu's transports for the schemes `stormo` and `stormos`."""
 
 import os
-import threading
 from functools import cached_property
 from typing import Any
+from weakref import WeakSet
 
 from ._address import PORT_DEFAULT, Address, address_of, parse_urls
 from ._channel import Channel, TemporaryQueue
 from ._inbox import Inbox
-from ._libraries import virtual, worker_state
-from ._requests import OUTAGES, SHORT_TIMEOUT, broker_client, is_in_task, persist
+from ._libraries import virtual
+from ._requests import OUTAGES, SHORT_TIMEOUT, reach_cluster
 from ._sending import Sender
 from ._topology import Topology, topology_of
+
+# kombu's connections whose last attempt to connect succeeded. Each outlasts its transports.
+_connected: WeakSet[Any] = WeakSet()
 
 
 class Transport(virtual.Transport):  # type: ignore[misc, unused-ignore]
@@ -59,14 +62,11 @@ class Transport(virtual.Transport):  # type: ignore[misc, unused-ignore]
         return {"port": self.default_port}
 
     def establish_connection(self) -> Any:
-        client = broker_client(self.address, self.sender.timeout)
-        try:
-            persist(lambda: client.get(self.address.key("probe")))
-        except OUTAGES:
-            # kombu connects without end to send a reply or a first event, also in the loop of a worker that is to stop.
-            if threading.current_thread() is threading.main_thread() and not is_in_task():
-                worker_state.maybe_shutdown()
-            raise
+        """kombu's retries of a publish take under a second, so the first one waits for a gateway that restarts."""
+        timeout, is_lost = self.sender.timeout, self.client in _connected
+        _connected.discard(self.client)
+        reach_cluster(self.address, timeout, patience=timeout if is_lost else 0)
+        _connected.add(self.client)
         return super().establish_connection()
 
     def close_connection(self, connection: Any) -> None:
