@@ -20,6 +20,41 @@ enum OriginalFleet {
         .optional("cols", .count, "The number of zones."),
     ]
 
+    static let droneMembers: [Schema.Member] = [
+        .optional("zone", Schema.text.orNull, "The zone that it is in."),
+        .optional("current_delivery", Schema.text.orNull, "Another name of `delivery_id`."),
+    ]
+    static let deliveryMembers: [Schema.Member] = [
+        .optional("origin_zone", Schema.text.orNull, "Another name of `zone`."),
+        .optional("destination_zone", Schema.text.orNull, "The zone of the destination."),
+    ]
+
+    /// A drone's document with ``droneMembers``. `stored` is its JSON, if that is at hand.
+    static func shown(_ drone: Drone, stored: [UInt8]? = nil, in city: City?) -> [UInt8] {
+        adding(
+            ["current_delivery": drone.deliveryID, "zone": city?.zone(at: drone.position)?.id],
+            to: stored ?? DroneDocument(drone).bytes)
+    }
+
+    /// A delivery's document with ``deliveryMembers``.
+    static func shown(_ delivery: Delivery, in city: City?) -> [UInt8] {
+        adding(
+            ["destination_zone": city?.zone(at: delivery.destination)?.id, "origin_zone": delivery.zone],
+            to: DeliveryDocument.shown(delivery).bytes)
+    }
+
+    /// A document that a user has written may have these members already, and then stays as it is.
+    private static func adding(_ members: KeyValuePairs<String, String?>, to object: [UInt8]) -> [UInt8] {
+        let isTaken = members.contains { name, _ in
+            let quoted = Array("\"\(name)\"".utf8)
+            return object.indices.contains { object[$0] == quoted[0] && object[$0...].starts(with: quoted) }
+        }
+        guard !isTaken, let end = object.lastIndex(of: UInt8(ascii: "}")) else { return object }
+        var writer = JSONWriter(capacity: 96)
+        writer.object { for (name, value) in members { $0.member(name, value) } }
+        return object[..<end] + [UInt8(ascii: ",")] + writer.bytes.dropFirst()
+    }
+
     private static let edgeNames = ["lat_min", "lat_max", "lon_min", "lon_max"]
 
     private static func edges(of box: GeoBounds) -> [String: Double] {

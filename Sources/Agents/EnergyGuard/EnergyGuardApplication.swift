@@ -1,6 +1,7 @@
 package import ApplicationKit
 package import ArgumentParser
 package import Gateway
+import Logging
 package import Settings
 import StormoClient
 
@@ -53,7 +54,14 @@ package enum EnergyGuardApplication: Application {
         addition.computedKeys = EnergyComputedKeys(energy: energy, migration: migration)
         let unreadable = energy.documents.unreadable
         addition.problems = [{ unreadable.problem(of: name) }]
-        addition.background = [{ await migration.run() }, { await unreadable.recheck(in: energy.documents) }]
+        addition.background = [
+            { await migration.run() }, { await unreadable.recheck(in: energy.documents) },
+            {
+                try? await untilReachable(pausesMs: energy.settings.pausesMs, gateway.logger, level: .debug) {
+                    try await energy.storeZone()
+                }
+            },
+        ]
         return addition
     }
 }

@@ -72,6 +72,8 @@ class Session extends EventTarget {
     grants = null;
     /** Counts the changes: what was asked before one says nothing about the time after it. */
     changes = 0;
+    /** Whether `stormo up` made the first administrator, and printed the password. */
+    isDemo = false;
 
     get isSignedIn() {
         return this.username !== null;
@@ -86,6 +88,7 @@ class Session extends EventTarget {
     async restore() {
         const before = this.changes;
         const { body } = await call("GET", "/session");
+        this.isDemo = body.demo === true;
         if (this.changes !== before || !body.username) return;
         if (body.username === this.username) [this.role, this.grants] = [body.role, body.grants ?? null];
         else this.#become(null, body.role, body.username, body.grants);

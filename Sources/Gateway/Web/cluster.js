@@ -78,7 +78,8 @@ function renderAge() {
 function backupText(backup) {
     if (!backup) return "The last backup is unknown.";
     if (backup.age_sec === null) return "No backup has been saved.";
-    const copy = backup.copy_age_sec === null ? "" : `, and the last off-site copy ${age(backup.copy_age_sec * 1_000)}`;
+    const copied = backup.copied === false ? "it was never copied off-site" : `the last off-site copy ${age(backup.copy_age_sec * 1_000)}`;
+    const copy = backup.copy_age_sec === null ? "" : `, and ${copied}`;
     return `The last backup is ${age(backup.age_sec * 1_000)} old${copy}.`;
 }
 

@@ -10,9 +10,14 @@ function signInDialog() {
     const message = el("p", { class: "form-error", role: "alert" });
     const cancel = el("button", { type: "button" }, "Cancel");
     const submit = el("button", { type: "submit", class: "primary" }, "Sign in");
+    const hint = el(
+        "p", { id: "sign-in-hint", class: "muted", hidden: true },
+        "The password of ", el("b", {}, "admin"), " was printed in the terminal at the first start of ", el("code", {}, "make up"), " or ",
+        el("code", {}, "stormo up"), ". To set a new one, run ", el("code", {}, "stormo user passwd admin"), " in that folder.");
     const form = el(
         "form", { method: "dialog" },
         el("h2", { id: "sign-in-title" }, "Sign in"),
+        hint,
         el("label", { class: "field" }, "User name ",
             el("input", { name: "username", autocomplete: "username", required: true })),
         el("label", { class: "field" }, "Password ",
@@ -22,13 +27,13 @@ function signInDialog() {
     const dialog = el("dialog", { id: "sign-in-dialog", "aria-labelledby": "sign-in-title" }, form);
     cancel.addEventListener("click", () => dialog.close());
     document.body.append(dialog);
-    return { dialog, form, message, submit };
+    return { dialog, form, hint, message, submit };
 }
 
 /** Wires the header's button and the dialog. Returns a function that opens the dialog. */
 export function setUpSignIn() {
     const button = byId("sign-in");
-    const { dialog, form, message, submit } = signInDialog();
+    const { dialog, form, hint, message, submit } = signInDialog();
 
     function open() {
         message.textContent = "";
@@ -79,7 +84,7 @@ export function setUpSignIn() {
         leaveForbiddenPage();
     });
     // Without an answer the page is as it is for somebody who has not signed in.
-    session.restore().catch(() => {});
+    session.restore().then(() => { hint.hidden = !session.isDemo; }).catch(() => {});
     // From here on the header's button answers.
     setData(document.body, "ready", "yes");
     return open;

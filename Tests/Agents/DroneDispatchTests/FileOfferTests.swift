@@ -39,6 +39,26 @@ struct FileOfferTests {
         #expect(found?.origin.latitude == 41.9051 && found?.destination.longitude == 12.5003)
     }
 
+    @Test(arguments: ["latitude,longitude,weight,loyalty,sensitivity", "p,q,weight,r,s"])
+    func `a file of one depot is offered its place as the destination, and a flag for the origin`(header: String) throws
+    {
+        let text = "\(header)\n41.8852,12.5003,0.5,0.591,0.754\n"
+        let refusal = "\(try #require(#expect(throws: (any Error).self) { try orders.file(text) }))"
+        let offer = try #require(offers("--columns", in: refusal).first)
+        #expect(refusal.contains("--origin LATITUDE,LONGITUDE"))
+        let depot: OrderFormatTests.Flags = [.origin: "41.9051,12.4701"]
+        for flags in [depot.merging([.columns: offer]) { $1 }] + (header.hasPrefix("latitude") ? [depot] : []) {
+            let found = try orders.imported(orders.file(text, flags)).orders.first?.demand
+            #expect(found?.origin.latitude == 41.9051 && found?.destination.longitude == 12.5003)
+        }
+    }
+
+    @Test func `a row's own origin goes before the flag`() throws {
+        let text = "origin;destination;weight\n41.9051, 12.4701;41.8852, 12.5003;0.5\n;41.8852, 12.5003;0.5\n"
+        let found = try orders.imported(orders.file(text, [.origin: "41.9,12.48"])).orders
+        #expect(found.map(\.demand.origin.latitude) == [41.9051, 41.9])
+    }
+
     @Test func `places with commas between semicolons need no flag`() throws {
         let file = try orders.file("origin;destination;weight\n41.9051, 12.4701;41.8852, 12.5003;0.5\n")
         let found = try orders.imported(file).orders.first?.demand

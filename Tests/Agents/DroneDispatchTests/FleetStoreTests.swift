@@ -89,11 +89,11 @@ struct FleetStoreTests {
     @Test func aRequestThatItsRetryOvertakesGetsTheSameDelivery() async throws {
         let (first, second, demand) = (memoryStore(cluster), memoryStore(cluster, publisher: "other"), demand)
         cluster.holdNextWrite(of: "delivery:")
-        async let claimed = first.createDelivery(demand, idempotencyKey: "k")
+        let claimed = SideTask { try await first.createDelivery(demand, idempotencyKey: "k") }
         #expect(await eventually { cluster.isHolding })
         let stored = try await second.createDelivery(demand, idempotencyKey: "k")
         cluster.letGo()
-        let made = try await claimed
+        let made = try await claimed.value
         #expect(!made.isNew && stored.isNew && made.delivery.value.id == stored.delivery.value.id)
     }
 

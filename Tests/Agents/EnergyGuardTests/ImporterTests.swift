@@ -230,12 +230,12 @@ import Wire
     @Test(arguments: ["energy:imported:", EnergyKeys.floorPrefix(1)])
     func `an import that is undone while it runs leaves nothing`(heldPrefix: String) async throws {
         cluster.holdNextWrite(of: heldPrefix)
-        async let running = importer.run(file(hours: 0...6, kw: 2))
+        let running = SideTask { try await importer.run(file(hours: 0...6, kw: 2)) }
         while !cluster.isHolding { await Task.yield() }
         let id = try #require(await catalog.documents(limit: 1).first?.id)
         try await importer.undo(id: id)
         cluster.letGo()
-        #expect((try? await running) == nil)
+        #expect((try? await running.value) == nil)
         #expect(cluster.keys(prefix: "").isEmpty)
     }
 

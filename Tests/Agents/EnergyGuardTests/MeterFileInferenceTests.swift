@@ -69,7 +69,8 @@ struct MeterFileInferenceTests {
     @Test func intervalsAddUpToARegisterThatStandsStillInGaps() throws {
         #expect(
             try texts([(0, "1"), (1, "1"), (5, "3")]) == [
-                "0.0:0.0:1.0", "1.0:1.0:1.0", "2.0:2.0:1.0", "5.0:2.0:3.0", "6.0:5.0:3.0", "3 intervals have no",
+                "0.0:0.0:1.0", "1.0:1.0:1.0", "2.0:2.0:1.0", "5.0:2.0:3.0", "6.0:5.0:3.0", "Nothing shows wheth",
+                "3 intervals have no",
             ])
         #expect(
             try texts([(0, "1"), (1, "1e9"), (2, "1")]).prefix(4) == [
@@ -91,7 +92,7 @@ struct MeterFileInferenceTests {
 
     @Test func aDayOfUTCMayAlsoBeALocalDayOfEndTimes() {
         let text = hourly("time,kWh", (0..<24).map { 1 + Double($0 % 2) })
-        #expect(MeterFiles.refusal(text, ["time-zone": "Europe/Berlin"]).contains("--stamps start or --stamps end"))
+        #expect(MeterFiles.refusal(text, ["time-zone": "Europe/Berlin"]).contains(/--stamps start .* or --stamps end/))
     }
 
     @Test func samplesOfPowerAreIntegratedExceptAcrossGaps() throws {

@@ -76,7 +76,7 @@ struct MeterFileReviewTests {
 
     @Test func `energy that is left out is named`() throws {
         let file = try MeterFiles.read(hours("Import (kWh),Heating (kWh)") { "\($0 % 2).5,\($0 % 3).5" })
-        #expect(file.summary.warnings.joined().contains("looks like energy: \"Heating (kWh)\""))
+        #expect(file.summary.warnings.joined().contains("may be in \"Heating (kWh)\""))
     }
 
     @Test func `the newest version of a NEM12 day counts, without its null intervals`() throws {

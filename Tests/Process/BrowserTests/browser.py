@@ -93,6 +93,10 @@ class Browser:
         if "errorText" in answer:
             raise BrowserError(f"{url}: {answer['errorText']}")
 
+    def before_each_page(self, script):
+        """Runs a script in every page that is opened from now on, before the page's own."""
+        self._send("Page.addScriptToEvaluateOnNewDocument", source=script)
+
     def evaluate(self, expression):
         """The value of a JavaScript expression (a promise is awaited) in the page."""
         answer = self._send("Runtime.evaluate", expression=expression, returnByValue=True, awaitPromise=True)
@@ -108,6 +112,13 @@ class Browser:
     def texts(self, selector):
         """The texts of all elements that match."""
         return self.evaluate(f"[...document.querySelectorAll({json.dumps(selector)})].map((node) => node.textContent.trim())")
+
+    def cut_off_controls(self):
+        """The names of the visible buttons and fields that reach beyond a side of the window, or of their panel."""
+        return self.evaluate("""[...document.querySelectorAll("button, select, input")].filter((node) => {
+            const [own, around] = [node, node.closest(".panel") ?? document.body].map((one) => one.getBoundingClientRect());
+            return node.checkVisibility() && (own.left < around.left || own.right > Math.min(around.right, innerWidth));
+        }).map((node) => node.textContent || node.id)""")
 
     def enter(self, selector, text):
         """Types into an input, or chooses the option with this text or value."""

@@ -173,6 +173,43 @@ def check_orders():
     page.expect("the lines of the export", lambda: len(export.splitlines()), 2)
 
 
+def rows_in_view(body):
+    """Counts the rows of a table of which nothing is covered or scrolled away."""
+    return page.evaluate(f"""[...document.querySelectorAll('{body} tr')].filter((row) => {{
+        const {{ left, top, bottom }} = row.getBoundingClientRect();
+        return [top + 2, bottom - 2].every((y) => row.contains(document.elementFromPoint(left + 20, y)));
+    }}).length""")
+
+
+def check_laptop():
+    """Alerts, closures and rows of two lines leave six deliveries in view."""
+    order = {"origin": {"lat": 41.88, "lon": 12.47}, "destination": {"lat": 41.89, "lon": 12.46}, "weight": 1}
+    for number in range(8):
+        call("POST", "/deliveries", {**order, "priority": "urgent", "earliest": in_hours(1)})
+        call("POST", "/fleet/closures", {"name": f"Fair {number}", "center": CENTRE, "radius": 300, "start": in_hours(2), "end": in_hours(3)})
+        call("PUT", f"/drones/stray-{number}", {"type": "light", "position": CENTRE, "battery": 80})
+        call("POST", f"/drones/stray-{number}/telemetry", {"position": AIRPORT, "altitude": 50, "battery": 80})
+    page.open(URL + "/dashboard")
+    expect_text("#alerts-list", "stray-7")
+    expect_text("#closures-list", "Fair 7")
+    page.expect("the deliveries in view, up to six", lambda: min(6, rows_in_view("#delivery-rows")), 6)
+    page.expect("the map has over 60 % of the height", lambda: page.on("#map", "clientHeight") > 0.6 * 768, True)
+    press("#drones-title")
+    page.expect("the drones in view, up to six", lambda: min(6, rows_in_view("#drone-rows")), 6)
+    page.on("#drones-title", "dispatchEvent(new KeyboardEvent('keydown', { key: 'ArrowRight' }))")
+    page.expect("the lines of the charts", lambda: len(page.texts("#hour:not([hidden]) .series")), 6)
+    page.open(URL + "/dashboard#drone-table")
+    page.expect("the tab of a fragment", lambda: page.texts("#list-tabs [aria-selected=true]"), ["Drones"])
+
+
+def check_phone():
+    expect_text("#fleet-commands", "Release all")
+    expect_text("#delivery-rows", "urgent")
+    for tab in ["#deliveries-title", "#drones-title", "#hour-title"]:
+        press(tab)
+        page.expect(f"the controls that are cut off under {tab}", page.cut_off_controls, [])
+
+
 server = urllib.parse.urlsplit(call("GET", "/fleet/tiles")["url"])
 threading.Thread(target=http.server.ThreadingHTTPServer(("127.0.0.1", server.port), Tiles).serve_forever, daemon=True).start()
 with Browser(1400, 900) as page:
@@ -184,8 +221,12 @@ with Browser(1400, 900) as page:
     check_vehicles()
     check_orders()
     faults = list(filter(is_fault, page.messages))
+with Browser(1366, 768) as page:
+    check_laptop()
+    faults += filter(is_fault, page.messages)
 with Browser(390, 800) as page:
     page.open(URL + "/dashboard")
     expect_text("#connection-label", "Live")
     page.expect("the map is on a phone's first screen", lambda: page.on("#map", "getBoundingClientRect().bottom <= 800"), True)
+    check_phone()
 sys.exit("\n".join(faults) or None)

@@ -186,6 +186,9 @@ def check_page(width, floor):
         rows = table(kw=2, days=1, time_format="%d/%m/%Y %H:%M").splitlines(keepends=True)[:-1]
         drop("<b>november.csv", "".join(rows))
         press("November")
+        expect("whether the page asks for the zone", lambda: "Answer this before the import" in text(), True)
+        check("an unanswered import", browser.evaluate("document.querySelector('.import .primary').checkVisibility()"), False)
+        press("UTC")
         press("Import")
         expect("the days of a dropped file", lambda: days(floor), [46, None])
         expect_listed("<b>november.csv")

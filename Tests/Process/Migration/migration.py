@@ -75,6 +75,12 @@ def check_opposite_settings(programs, gateway):
     eventually("the rate limit applies", lambda: gateway.attempt("GET", "/drones")[0] == 429)
 
 
+def check_missing_limits(programs, gateway):
+    eventually("the detector warns", lambda: "THRESHOLDS_PATH names no file" in next(programs.folder.rglob("detector.log")).read_text())
+    assert gateway.get("/admin/thresholds")["default"]["kw"] > 0
+    assert programs.attempt("agent", "detector", "--thresholds", "mistyped.json").returncode == 78
+
+
 def run(checks, flags, variables):
     program, port = sys.argv[1:]
     with tempfile.TemporaryDirectory() as name, Programs(program, Path(name)) as programs:
@@ -89,4 +95,5 @@ def run(checks, flags, variables):
 if __name__ == "__main__":
     run([check_settings, check_names, check_commands, original_requests.check], FLAGS, VARIABLES | {"REPLICATION_FACTOR": "3"})
     run([check_opposite_settings], ["--apps", "none"], VARIABLES | {"RL_GLOBAL_RATE": "0.1", "RL_GLOBAL_BURST": "5"})
+    run([check_missing_limits], ["--apps", "energy"], VARIABLES | {"THRESHOLDS_PATH": "later.json"})
     print("the guide holds")

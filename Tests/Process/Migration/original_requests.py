@@ -26,6 +26,11 @@ def check_fleet(gateway):
     assert city["zones"][0]["charge"] == city["charge_points"][0]["position"]
     assert all(drone["pos"] == drone["position"] for drone in gateway.get("/drones")["items"])
     assert gateway.call("PATCH", "/drones/d00001", {"pos": PLACE})["position"] == PLACE
+    order = gateway.call("POST", "/deliveries", {"origin": PLACE, "destination": {"lat": 41.88, "lon": 12.55}, "weight": 1})
+    [listed] = gateway.get("/deliveries?limit=1")["items"]
+    assert listed["origin_zone"] == order["zone"] and listed["destination_zone"] in {zone["id"] for zone in city["zones"]} - {order["zone"]}
+    eventually("a drone shows the order", lambda: any(drone["current_delivery"] == order["id"] for drone in gateway.get("/drones")["items"]))
+    assert any(drone["zone"] for drone in gateway.get("/drones")["items"])
     assert gateway.attempt("PATCH", "/drones/d00001", {"pos": {"lat": 1, "lon": 1}})[1]["errors"][0]["field"] == "pos"
     assert [gateway.attempt("GET", f"/deliveries?status={word}")[0] for word in ("in-flight", "inflight")] == [200, 422]
 

@@ -43,6 +43,15 @@ extension ProcessTests {
                 environment: ["STORMO_ENERGY_TIME_ZONE": "Europe/Rome"])
         }
 
+        @Test(.enabled(if: hasBrowser && FakeClock.obstacle == nil, "needs chromium and a C compiler"))
+        func `the building opens on a full chart on the first day of a month`() async throws {
+            // 2027-03-01T02:31:00Z
+            let now = Date(timeIntervalSince1970: 1_803_868_260)
+            try await run(
+                "first_screens.py", apps: "none", agents: ["ingestor", "detector"],
+                environment: ["STORMO_ENERGY_TIME_ZONE": "UTC"], now: now)
+        }
+
         @Test(.enabled(if: hasBrowser, "no chromium: install Debian's package chromium"))
         func `the fleet page shows tiles, closes areas, commands drones and finds orders`() async throws {
             let tiles = "http://127.0.0.1:\(try FreePorts.take(1)[0])/{z}/{x}/{y}.svg"
@@ -71,10 +80,17 @@ extension ProcessTests {
         }
 
         /// Runs a script of `Tests/Process/BrowserTests` against a new cluster that has the agents of `apps`, and `agents`.
+        /// The cluster's clock starts at `now`, if that is given.
         private func run(
-            _ script: String, apps: String, agents: [String] = [], environment: [String: String] = [:]
+            _ script: String, apps: String, agents: [String] = [], environment: [String: String] = [:], now: Date? = nil
         ) async throws {
             let directory = try TestDirectory()
+            var environment = environment
+            if let now {
+                let clock = try await FakeClock(in: directory)
+                try clock.set(aheadBySeconds: Int32(now.timeIntervalSinceNow))
+                environment.merge(clock.environment) { $1 }
+            }
             let port = try FreePorts.take(1)[0]
             let (log, data) = (directory.newPath("up.log"), directory.newPath("data"))
             let up = try StormoProcess(

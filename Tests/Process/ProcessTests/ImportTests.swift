@@ -24,5 +24,13 @@ extension ProcessTests {
             up.signal(SIGINT)
             #expect(try await up.waitForExit() == .code(0), "\(up.logTail())")
         }
+
+        @Test func `a file gives the same readings by every way in, and a terminal asks`() async throws {
+            let script = "\(Project.root)/Tests/Process/MeterFiles/ways_in.py"
+            try await runCommand(
+                ["/usr/bin/python3", "-B", script, StormoProcess.binary, "\(try FreePorts.take(1)[0])"],
+                in: TestDirectory(),
+                within: 400)
+        }
     }
 }

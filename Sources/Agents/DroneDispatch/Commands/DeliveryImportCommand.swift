@@ -11,8 +11,8 @@ struct DeliveryImportCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "import", abstract: "Place the orders of a file (CSV, XLSX or JSON), or check it.",
         discussion: """
-            A row needs the coordinates of its origin and destination, and a weight or --weight. It may have a reference, a priority, and an \
-            earliest and a latest time. The import finds the columns by their English, German or Italian names, and prints how it \
+            A row needs the coordinates of its destination, those of its origin or --origin, and a weight or --weight. It may have a \
+            reference, a priority, and an earliest and a latest time. The import finds the columns by their English, German or Italian names, and prints how it \
             read them. If a row is invalid or ambiguous, nothing is placed and the error names the cause. Importing a row again \
             within 24 hours does not place it twice.
 
@@ -34,6 +34,7 @@ struct DeliveryImportCommand: AsyncParsableCommand {
     @Option(help: "\(Name.columns.help)") var columns: String?
     @Option(help: "\(Name.priorities.help)") var priorities: String?
     @Option(help: "\(Name.weight.help)") var weight: String?
+    @Option(parsing: .unconditional, help: "\(Name.origin.help)") var origin: String?
     @OptionGroup var flags: ClientFlags
     @OptionGroup var format: OutputOptions
 
@@ -79,7 +80,7 @@ struct DeliveryImportCommand: AsyncParsableCommand {
     private func options() throws -> OrderFileOptions {
         let given: [Name: String?] = [
             .timeZone: timeZone, .dates: dates, .decimal: decimal, .sheet: sheet, .columns: columns,
-            .priorities: priorities, .weight: weight,
+            .priorities: priorities, .weight: weight, .origin: origin,
         ]
         do { return try OrderFileOptions(given.compactMapValues(\.self)) } catch { throw ValidationError("\(error)") }
     }

@@ -73,6 +73,8 @@ package final class Dispatcher<Cluster: ApplicationCluster>: Service {
     /// How many deliveries it knows that are not settled.
     package var openDeliveries: Int { state.withLock { $0?.openDeliveryIDs.count ?? 0 } }
 
+    var reconcile: Reconcile { state.withLock { $0?.reconcile } ?? Reconcile(store.rules) }
+
     var openDeliveryIDs: [String] { state.withLock { $0?.openDeliveryIDs ?? [] } }
 
     /// Works until the task is cancelled or the process is shut down; then gives the lease back.

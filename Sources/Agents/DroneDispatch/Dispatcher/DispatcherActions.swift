@@ -186,7 +186,7 @@ extension Dispatcher {
         feed(.drone(drone))
         var delivery: Versioned<Delivery>?
         if let deliveryID = drone.value.deliveryID { delivery = try await look(at: deliveryID, takesDamaged: true) }
-        let reconcile = Reconcile(store.rules)
+        let reconcile = reconcile
         switch reconcile.drone(drone.value, delivery: delivery?.value, nowMs: store.nowMs()) {
         case .freeDrone:
             logRepair(drone: id, delivery: drone.value.deliveryID, "drone freed")

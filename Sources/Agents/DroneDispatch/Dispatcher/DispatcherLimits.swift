@@ -24,6 +24,8 @@ package struct DispatcherLimits: Sendable, Hashable {
     package var relieversMax = 32
     /// How often the fleet is written to its history, in ms.
     package var snapshotMs: Int64 = 5_000
+    /// A longer time between two checks of the drones, in ms, means that the dispatcher was away.
+    package var watchBreakMaxMs: Int64 = 10_000
 
     package init() {}
 }

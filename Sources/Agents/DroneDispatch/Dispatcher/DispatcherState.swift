@@ -42,6 +42,8 @@ package struct DispatcherState: Sendable {
     package func delivery(_ id: String) -> Delivery? { view.delivery(id)?.value }
     /// Whether it decides.
     package var isLeading: Bool { token != nil }
+    /// The rules by which it finds drones to repair.
+    var reconcile: Reconcile { upkeep.reconcile }
     /// Actions being carried out.
     package var actionsInFlight: Int { view.actionsInFlight }
     /// How often an action was put off because too many were being carried out.
@@ -60,6 +62,7 @@ package struct DispatcherState: Sendable {
         switch input {
         case .leads(let token):
             self.token = token
+            upkeep.beginWatch(nowMs: nowMs)
             supervisor.forgetReservations()
             history.invalidateCity()
             upkeep.recheckRoutes(in: view)

@@ -2,14 +2,22 @@ import DroneDispatchRules
 
 /// Keeps deliveries in step with their drones, and finds the documents that disagree with each other or with the city.
 struct FleetUpkeep: Sendable {
-    private let reconcile: Reconcile
+    private(set) var reconcile: Reconcile
+    private let settings: FleetSettings
     private let limits: DispatcherLimits
     /// Deliveries that may have been assigned under another airspace.
     private var unchecked: Set<String> = []
+    /// When the drones were last checked.
+    private var checkedMs: Int64 = 0
 
     init(settings: FleetSettings, limits: DispatcherLimits) {
         reconcile = Reconcile(settings)
-        self.limits = limits
+        (self.settings, self.limits) = (settings, limits)
+    }
+
+    /// Gives every drone the time to report again, from now on.
+    mutating func beginWatch(nowMs: Int64) {
+        (reconcile, checkedMs) = (Reconcile(settings, watchedSinceMs: nowMs), nowMs)
     }
 
     /// Advances a delivery as far as its drone has come, or frees the drone of a closed one.
@@ -97,7 +105,10 @@ struct FleetUpkeep: Sendable {
         }
     }
 
-    func checkDrones(_ view: inout FleetView, nowMs: Int64) {
+    mutating func checkDrones(_ view: inout FleetView, nowMs: Int64) {
+        // A host that has slept still holds its lease, by its own monotonic clock.
+        if nowMs - checkedMs > limits.watchBreakMaxMs { beginWatch(nowMs: nowMs) }
+        checkedMs = nowMs
         for place in view.drones.indices where !view.isHeld(at: place) {
             let drone = view.drones[place]
             guard drone.status == .busy || drone.mission != nil || drone.isVehicle else { continue }

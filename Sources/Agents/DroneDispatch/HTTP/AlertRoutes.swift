@@ -78,8 +78,8 @@ extension Operation {
 extension Schema {
     static let fleetAlert = object([
         .required("kind", text), .required("delivery_id", text.orNull), .required("drone_id", text.orNull),
-        .required("since", moment), .optional("reason", text, "Why a delivery waits."),
-        .optional("reference", text, "The reference of a delivery that is late or waits."),
+        .required("since", moment), .optional("reason", text, "Why a delivery waits or has failed."),
+        .optional("reference", text, "The reference of the delivery."),
         .optional("id", text, "Names an alert about a drone. The members below belong to such alerts."),
         .optional("detail", text, "The facts when it was raised, as a sentence."), .optional("position", position),
         .optional("needs_acknowledgement", flag, "The alert stays until an operator acknowledges it."),

@@ -84,23 +84,26 @@ extension Operation {
 }
 
 extension Schema {
-    static let delivery = object([
-        .required("id", text, "Ids sort by order time."), .required("status", words(DeliveryStatus.self)),
-        .required("origin", position), .required("destination", position), .required("weight", number, "Kilograms."),
-        .required("timestamp", moment, "When the order was placed."),
-        .required("zone", text.orNull, "The zone of the origin."),
-        .required("drone_id", text.orNull), .required("assigned_at", moment.orNull),
-        .required("picked_up_at", moment.orNull), .required("delivered_at", moment.orNull),
-        .required("eta", moment.orNull, "When the drop-off is expected."),
-        .optional("reason", text, "Why the delivery is waiting, was cancelled or failed."),
-        .optional("refused_by", list(text)),
-        .optional("revision", count, "Increases with every change, except that of `eta` alone."),
-        .optional("returning", flag, "True if the parcel was sent back to its origin."),
-        .optional("reference", text), .optional("priority", words(DeliveryPriority.self)),
-        .optional("earliest", moment), .optional("latest", moment),
-        .optional("late", flag, "True if `latest` passed before the drop-off."),
-        .optional("tracking_path", text, "The path of a page that shows this delivery without an account."),
-    ]).named("Delivery")
+    static let delivery = object(
+        [
+            .required("id", text, "Ids sort by order time."), .required("status", words(DeliveryStatus.self)),
+            .required("origin", position), .required("destination", position),
+            .required("weight", number, "Kilograms."),
+            .required("timestamp", moment, "When the order was placed."),
+            .required("zone", text.orNull, "The zone of the origin."),
+            .required("drone_id", text.orNull), .required("assigned_at", moment.orNull),
+            .required("picked_up_at", moment.orNull), .required("delivered_at", moment.orNull),
+            .required("eta", moment.orNull, "When the drop-off is expected."),
+            .optional("reason", text, "Why the delivery is waiting, was cancelled or failed."),
+            .optional("refused_by", list(text)),
+            .optional("revision", count, "Increases with every change, except that of `eta` alone."),
+            .optional("returning", flag, "True if the parcel was sent back to its origin."),
+            .optional("reference", text), .optional("priority", words(DeliveryPriority.self)),
+            .optional("earliest", moment), .optional("latest", moment),
+            .optional("late", flag, "True if `latest` passed before the drop-off."),
+            .optional("tracking_path", text, "The path of a page that shows this delivery without an account."),
+        ] + OriginalFleet.deliveryMembers
+    ).named("Delivery")
 
     fileprivate static let tracking = object([
         .required("status", words(DeliveryStatus.self)), .required("reference", text.orNull),

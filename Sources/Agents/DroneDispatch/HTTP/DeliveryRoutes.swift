@@ -50,7 +50,7 @@ struct DeliveryRoutes {
             demand, terms: terms, idempotencyKey: call.header(.idempotencyKey), in: city)
         var headers: HTTPFields = [.location: "/deliveries/\(PercentCoding.encoded(delivery.value.id))"]
         if !isNew { headers[.idempotencyReplayed] = "true" }
-        return .json(Self.document(delivery.value), status: isNew ? .created : .ok, headers: headers)
+        return .json(document(delivery.value), status: isNew ? .created : .ok, headers: headers)
     }
 
     private func deliveries(_ call: Call) async throws -> Response {
@@ -63,7 +63,7 @@ struct DeliveryRoutes {
         return Response.object(capacity: 256 + page.deliveries.count * 512) {
             $0.member("count", page.deliveries.count)
             $0.name("items")
-            $0.array { for delivery in page.deliveries { $0.raw(Self.document(delivery.value)) } }
+            $0.array { for delivery in page.deliveries { $0.raw(document(delivery.value)) } }
             $0.member("next_cursor", page.nextCursor.map { PageCursor.text(.deliveries, Array($0.utf8)) })
             fleet.documents.unreadable.write(to: &$0, prefix: FleetNames.deliveryPrefix)
         }
@@ -88,11 +88,11 @@ struct DeliveryRoutes {
         guard let delivery = try await fleet.delivery(id) else {
             throw Problem.notFound("delivery", "there is no delivery \(id)")
         }
-        return .json(Self.document(delivery.value))
+        return .json(document(delivery.value))
     }
 
     private func cancel(_ call: Call) async throws -> Response {
-        .json(Self.document(try await fleet.cancelDelivery(Self.id(call)).value))
+        .json(document(try await fleet.cancelDelivery(Self.id(call)).value))
     }
 
     private func correct(_ call: Call) async throws -> Response {
@@ -103,11 +103,11 @@ struct DeliveryRoutes {
         correction.priority = body.given("priority")?.word(DeliveryPriority.self)
         correction.earliestMs = call.json["earliest"].map { _ -> Int64? in body.given("earliest")?.timeMs }
         correction.latestMs = call.json["latest"].map { _ -> Int64? in body.given("latest")?.timeMs }
-        return .json(Self.document(try await fleet.correctDelivery(Self.id(call), correction).value))
+        return .json(document(try await fleet.correctDelivery(Self.id(call), correction).value))
     }
 
     private func sendBack(_ call: Call) async throws -> Response {
-        .json(Self.document(try await fleet.returnDelivery(Self.id(call)).value))
+        .json(document(try await fleet.returnDelivery(Self.id(call)).value))
     }
 
     private static func id(_ call: Call) throws -> String {
@@ -116,9 +116,7 @@ struct DeliveryRoutes {
         return id
     }
 
-    private static func document(_ delivery: Delivery) -> [UInt8] {
-        StoredJSON.encode(DeliveryDocument.shown(delivery))
-    }
+    private func document(_ delivery: Delivery) -> [UInt8] { OriginalFleet.shown(delivery, in: fleet.lastCity) }
 }
 
 extension PageCursor.List {

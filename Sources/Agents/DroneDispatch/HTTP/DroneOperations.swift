@@ -157,43 +157,47 @@ extension Schema {
         ),
     ]).named("Report")
 
-    static let drone = object([
-        .required("id", text), .required("type", words(DroneClass.self)), .required("status", words(DroneStatus.self)),
-        .required("battery", percent, "An estimate if `battery_unknown` is set; 0 if the level was never known."),
-        .optional("battery_unknown", flag, "The vehicle's last report had no battery level."),
-        .required("position", position), OriginalFleet.positionMember,
-        .optional("altitude", number, "Metres above ground."),
-        .optional("heading", number, "Degrees clockwise from north."),
-        .optional("speed", number, "Metres per second."), .optional("delivery_id", text.orNull),
-        .optional("at_charge", flag), .optional("queued", flag, "The drone is queuing at a charge point."),
-        .optional(
-            "fault", words(DroneFault.allCases.filter { $0 != .suspended }.map(\.rawValue)),
-            "Why the drone is out of service."),
-        .optional("grounded", flag, "An operator has grounded or recalled the drone."),
-        .optional("suspended", flag, "One of its alerts keeps the drone out of service."),
-        .optional("alerts", list(fleetAlert), "Its open alerts."),
-        .optional("route", list(position), "The route that a vehicle was given for its present leg."),
-        .optional(
-            "clearance",
-            object([
-                .required("to", position), .required("altitude", number), .required("depart_at", moment),
-                .required("depart_by", moment),
-                .optional("diversion", flag, "The vehicle's next stop is not free, so it lands and waits at `to`."),
-            ]), "The height and the time that are reserved for its present or next flight."),
-        .optional(
-            "leg",
-            object([
-                .required("path", list(position)), .required("altitude", number), .required("heard_at", moment),
-                .optional("home", position, "The place of the take-off."),
-            ]),
-            "The flight that a vehicle had at its last report. Other drones keep clear of it while the vehicle is silent."
-        ),
-        .optional(
-            "rates", object([.required("climb", number), .required("descent", number), .required("landing", number)]),
-            "The vertical speeds that a vehicle has registered."),
-        .optional("updated_at", moment),
-        .optional("vehicle", flag, "True for a real vehicle, as opposed to a simulated drone."),
-    ]).named("Drone")
+    static let drone = object(
+        [
+            .required("id", text), .required("type", words(DroneClass.self)),
+            .required("status", words(DroneStatus.self)),
+            .required("battery", percent, "An estimate if `battery_unknown` is set; 0 if the level was never known."),
+            .optional("battery_unknown", flag, "The vehicle's last report had no battery level."),
+            .required("position", position), OriginalFleet.positionMember,
+            .optional("altitude", number, "Metres above ground."),
+            .optional("heading", number, "Degrees clockwise from north."),
+            .optional("speed", number, "Metres per second."), .optional("delivery_id", text.orNull),
+            .optional("at_charge", flag), .optional("queued", flag, "The drone is queuing at a charge point."),
+            .optional(
+                "fault", words(DroneFault.allCases.filter { $0 != .suspended }.map(\.rawValue)),
+                "Why the drone is out of service."),
+            .optional("grounded", flag, "An operator has grounded or recalled the drone."),
+            .optional("suspended", flag, "One of its alerts keeps the drone out of service."),
+            .optional("alerts", list(fleetAlert), "Its open alerts."),
+            .optional("route", list(position), "The route that a vehicle was given for its present leg."),
+            .optional(
+                "clearance",
+                object([
+                    .required("to", position), .required("altitude", number), .required("depart_at", moment),
+                    .required("depart_by", moment),
+                    .optional("diversion", flag, "The vehicle's next stop is not free, so it lands and waits at `to`."),
+                ]), "The height and the time that are reserved for its present or next flight."),
+            .optional(
+                "leg",
+                object([
+                    .required("path", list(position)), .required("altitude", number), .required("heard_at", moment),
+                    .optional("home", position, "The place of the take-off."),
+                ]),
+                "The flight that a vehicle had at its last report. Other drones keep clear of it while the vehicle is silent."
+            ),
+            .optional(
+                "rates",
+                object([.required("climb", number), .required("descent", number), .required("landing", number)]),
+                "The vertical speeds that a vehicle has registered."),
+            .optional("updated_at", moment),
+            .optional("vehicle", flag, "True for a real vehicle, as opposed to a simulated drone."),
+        ] + OriginalFleet.droneMembers
+    ).named("Drone")
 
     static let mission = object([
         .optional("delivery_id", text, "Absent for a flight to a charge point."),

@@ -29,7 +29,7 @@ struct DroneRoutes {
                 let key = try KeyName.key(FleetNames.dronePrefix + id, field: "id")
                 // A drone in flight changes all the time, so a command that stops it is completed whatever has happened.
                 if command == .resume { try await call.forbidWritesIfResumed(afterChangeOf: key, client) }
-                return .json(StoredJSON.encode(DroneDocument(try await fleet.command(command, to: id).value)))
+                return .json(OriginalFleet.shown(try await fleet.command(command, to: id).value, in: fleet.lastCity))
             },
             Route(.post, "/fleet/\(command.rawValue)", .operator, .commandFleet(command), touches: .closed) { call in
                 // A release that has begun could undo the stop of a single drone since. A stop goes on unless it was lifted.
@@ -53,6 +53,7 @@ struct DroneRoutes {
         var after = try PageCursor.place(.drones, in: call.query) ?? []
         let readable = call.identity.readable(.drone)
         var items: [[UInt8]] = []
+        let city = fleet.lastCity
         var lookedAt = 0
         var next: [UInt8]?
         // Documents are passed on as they are stored, if they are drones.
@@ -67,7 +68,7 @@ struct DroneRoutes {
                 }
                 guard status.map({ $0 == drone.status }) ?? true, type.map({ $0 == drone.type }) ?? true
                 else { continue }
-                items.append(bytes)
+                items.append(OriginalFleet.shown(drone, stored: bytes, in: city))
             }
             lookedAt += page.items.count
             next = page.resumeAfter
@@ -90,7 +91,7 @@ struct DroneRoutes {
         guard let drone = try await fleet.drone(id) else {
             throw Problem.notFound("drone", "there is no drone \(id)")
         }
-        return .json(StoredJSON.encode(DroneDocument(drone.value)))
+        return .json(OriginalFleet.shown(drone.value, in: fleet.lastCity))
     }
 
     private func patch(_ call: Call) async throws -> Response {
@@ -102,7 +103,7 @@ struct DroneRoutes {
         patch.battery = body.given("battery")?.number
         patch.position = body.given(body.positionName)?.position
         patch.isGrounded = body.given("grounded")?.flag
-        return .json(StoredJSON.encode(DroneDocument(try await fleet.patchDrone(id, patch).value)))
+        return .json(OriginalFleet.shown(try await fleet.patchDrone(id, patch).value, in: fleet.lastCity))
     }
 }
 

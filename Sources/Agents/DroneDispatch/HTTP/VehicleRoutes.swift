@@ -82,7 +82,7 @@ struct VehicleRoutes {
             landing: body.given("landing_speed")?.number)
         let (vehicle, isNew) = try await fleet.putVehicle(drone)
         return .json(
-            StoredJSON.encode(DroneDocument(vehicle.value)), status: isNew ? .created : .ok,
+            OriginalFleet.shown(vehicle.value, in: fleet.lastCity), status: isNew ? .created : .ok,
             headers: [.location: "/drones/\(PercentCoding.encoded(id))"])
     }
 

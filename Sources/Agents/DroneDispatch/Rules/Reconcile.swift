@@ -27,9 +27,17 @@ package struct Reconcile: Sendable {
     private static let confirmWithinMs: Int64 = 2_000
 
     private let settings: FleetSettings
+    private let watchedSinceMs: Int64
 
-    /// The rules of a fleet.
-    package init(_ settings: FleetSettings) { self.settings = settings }
+    /// The rules of a fleet. Before `watchedSinceMs`, reports may have had nowhere to go.
+    package init(_ settings: FleetSettings, watchedSinceMs: Int64 = .min) {
+        (self.settings, self.watchedSinceMs) = (settings, watchedSinceMs)
+    }
+
+    /// Whether a timeout is over, and the drone has had the time to report since the watch began.
+    private func hasPassed(_ timeoutMs: Int64, since sinceMs: Int64, nowMs: Int64) -> Bool {
+        nowMs - sinceMs >= timeoutMs && nowMs - min(timeoutMs, settings.silentAfterMs) >= watchedSinceMs
+    }
 
     /// What a drone needs, given the delivery its mission names, read after the drone; nil when both agree.
     package func drone(_ drone: Drone, delivery: Delivery?, nowMs: Int64) -> Repair? {
@@ -45,8 +53,8 @@ package struct Reconcile: Sendable {
         if mission.stage != .arrived {
             if drone.isStranded { return .stopDrone(.batteryEmpty) }
             let patienceMs = mission.stage == .toOrigin ? settings.silentAfterMs : settings.lostAfterMs
-            if nowMs - drone.updatedAtMs >= patienceMs { return .stopDrone(.silent) }
-            if !mission.isAccepted, nowMs - mission.givenAtMs >= settings.acceptWithinMs {
+            if hasPassed(patienceMs, since: drone.updatedAtMs, nowMs: nowMs) { return .stopDrone(.silent) }
+            if !mission.isAccepted, hasPassed(settings.acceptWithinMs, since: mission.givenAtMs, nowMs: nowMs) {
                 // Who has not even reported since gets no other mission either until it does.
                 let isSilent = drone.updatedAtMs - mission.givenAtMs < Self.writtenWithinMs
                 return isSilent ? .stopDrone(.silent) : .takeAsRefused
@@ -63,7 +71,7 @@ package struct Reconcile: Sendable {
     package func raisingOverdueAlerts(of drone: Drone, nowMs: Int64) -> Drone? {
         guard drone.isVehicle else { return nil }
         var next = drone
-        if let stop = drone.doubtfulStop, nowMs - stop.alert.sinceMs >= Self.confirmWithinMs {
+        if let stop = drone.doubtfulStop, hasPassed(Self.confirmWithinMs, since: stop.alert.sinceMs, nowMs: nowMs) {
             next.raiseDoubtfulStop()
         } else if isSilentWithParcel(drone, nowMs: nowMs), !drone.has(.silent),
             let alert = DroneAlert(.silent, of: drone, atMs: nowMs)
@@ -91,7 +99,7 @@ package struct Reconcile: Sendable {
     /// stand.
     package func isSilent(_ drone: Drone, nowMs: Int64) -> Bool {
         drone.isVehicle && drone.status != .inactive && drone.mission == nil
-            && nowMs - drone.updatedAtMs >= settings.silentAfterMs
+            && hasPassed(settings.silentAfterMs, since: drone.updatedAtMs, nowMs: nowMs)
     }
 
     /// A drone's open alerts. They include those that no process has stored, for example because no dispatcher runs.
@@ -105,7 +113,7 @@ package struct Reconcile: Sendable {
     /// Such a drone is given up much later only.
     private func isSilentWithParcel(_ drone: Drone, nowMs: Int64) -> Bool {
         drone.status == .busy && drone.mission?.stage == .toDestination
-            && nowMs - drone.updatedAtMs >= settings.silentAfterMs
+            && hasPassed(settings.silentAfterMs, since: drone.updatedAtMs, nowMs: nowMs)
     }
 
     /// What an open delivery needs, given the drone it names, read after the delivery; nil when both agree.

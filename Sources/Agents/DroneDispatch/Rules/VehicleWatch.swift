@@ -94,6 +94,8 @@ package struct VehicleWatch: Sendable {
         -> Drone
     {
         var drone = present
+        // A vehicle that had nobody to report to may rightly have waited.
+        if nowMs - present.updatedAtMs >= settings.silentAfterMs { drone.log.progress = nil }
         var track: [Fix] = []
         for report in reports {
             measure(&drone, report, nowMs: nowMs)

@@ -45,13 +45,13 @@ extension FleetStore {
     /// Reads the city again, and returns the last good one if that fails; see ``airspaceProblem()``. It never stores the default.
     @discardableResult
     func refreshCity() async -> City? {
-        async let wind = try? self.wind()
+        let wind = SideTask { try? await self.wind() }
         do { _ = try await loadCity() } catch {
             if cityCache.document != nil, !cityCache.isFresh(atMs: nowMs(), within: settings.cityTrustedMs) {
                 cityCache.doubt = error
             }
         }
-        _ = await wind
+        _ = await wind.value
         return lastCity
     }
 

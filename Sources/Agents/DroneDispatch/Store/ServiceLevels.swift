@@ -20,7 +20,7 @@ package struct ServiceLevels: Sendable {
         var heardMs: Int64
     }
 
-    /// An open delivery that somebody should look at.
+    /// A delivery that somebody should look at.
     package struct Alert: Sendable, Hashable {
         /// What is wrong.
         package enum Kind: String, Sendable, Hashable {
@@ -30,6 +30,8 @@ package struct ServiceLevels: Sendable {
             case waiting
             /// Its latest time has passed.
             case windowMissed = "window_missed"
+            /// It has failed with its parcel on board, within the last hour.
+            case parcelFailed = "parcel_failed"
         }
 
         package var kind: Kind
@@ -39,7 +41,7 @@ package struct ServiceLevels: Sendable {
         package var droneID: String?
         /// Since when, milliseconds since 1970.
         package var sinceMs: Int64
-        /// Why it waits, as far as that is known.
+        /// Why it waits or has failed, as far as that is known.
         package var reason: String?
         /// The business's own name for the order.
         package var reference: String?
@@ -112,6 +114,8 @@ package struct ServiceLevels: Sendable {
     /// Most deliveries that are remembered; beyond it the oldest closed ones go, then the oldest at all.
     private let deliveriesMax: Int
     private var entries: [String: Entry] = [:]
+    /// By delivery. They outlast their entries.
+    private var failures: [String: Alert] = [:]
     private var minutes: [Int64: Minute] = [:]
     private var activeSinceMs = Int64.max
 
@@ -135,6 +139,9 @@ package struct ServiceLevels: Sendable {
             assignedAtMs: delivery.assignedAtMs, deliveredAtMs: delivery.deliveredAtMs, etaMs: delivery.etaMs,
             droneID: delivery.droneID, reason: delivery.reason, reference: delivery.terms.reference,
             heardMs: changedMs ?? nowMs)
+        if delivery.status == .failed, delivery.pickedUpAtMs != nil {
+            recordFailure(of: delivery, atMs: changedMs ?? nowMs)
+        }
         if known == nil { count(at: delivery.timestampMs, nowMs) { $0.placed += 1 } }
         if let atMs = delivery.assignedAtMs, known?.assignedAtMs == nil {
             count(at: atMs, nowMs) {
@@ -167,6 +174,14 @@ package struct ServiceLevels: Sendable {
         entries[id]?.heardMs = nowMs
     }
 
+    private mutating func recordFailure(of delivery: Delivery, atMs: Int64) {
+        if failures.count >= deliveriesMax { failures = failures.filter { $0.value.sinceMs > atMs - Self.minutesMs } }
+        guard failures.count < deliveriesMax, failures[delivery.id] == nil else { return }
+        failures[delivery.id] = Alert(
+            kind: .parcelFailed, deliveryID: delivery.id, droneID: delivery.droneID, sinceMs: atMs,
+            reason: delivery.reason, reference: delivery.terms.reference)
+    }
+
     private mutating func count(at atMs: Int64, _ nowMs: Int64, _ change: (inout Minute) -> Void) {
         guard atMs > nowMs - Self.minutesMs, atMs <= nowMs + 60_000 else { return }
         let start = atMs - atMs % 60_000
@@ -177,8 +192,13 @@ package struct ServiceLevels: Sendable {
     /// The minutes of the last hour in which something happened, oldest first.
     package var lastHour: [Minute] { minutes.values.sorted { $0.startMs < $1.startMs } }
 
-    /// Open deliveries that somebody should look at, longest first.
+    /// Deliveries that somebody should look at: the failed parcels, newest first, and then the open ones, longest first.
     package func alerts(nowMs: Int64) -> [Alert] {
+        let failed = failures.values.filter { $0.sinceMs > nowMs - Self.minutesMs }
+        return failed.sorted { ($1.sinceMs, $0.deliveryID) < ($0.sinceMs, $1.deliveryID) } + openAlerts(nowMs: nowMs)
+    }
+
+    private func openAlerts(nowMs: Int64) -> [Alert] {
         entries.compactMap { id, entry -> Alert? in
             if !entry.status.isClosed, let latestMs = entry.latestMs, nowMs > latestMs {
                 return Alert(
@@ -209,6 +229,7 @@ package struct ServiceLevels: Sendable {
         entries = entries.filter {
             !$0.value.status.isClosed || $0.value.heardMs >= since || ($0.value.deliveredAtMs ?? 0) >= since
         }
+        failures = failures.filter { $0.value.sinceMs > nowMs - Self.minutesMs }
         var counts: [DeliveryStatus: Int] = [:]
         var assignments: [Int64] = []
         var deliveries: [Int64] = []

@@ -12,7 +12,7 @@ import { keyedList } from "./keyed-list.js";
 const LISTED_MAX = 50;
 
 /** The kinds that are about a delivery. An alert of any other kind is about a drone, and may name its delivery too. */
-const deliveryKinds = new Set(["late", "waiting", "window_missed"]);
+const deliveryKinds = new Set(["late", "waiting", "window_missed", "parcel_failed"]);
 
 /**
  * Returns a function that shows a response of `GET /fleet/alerts`. `onSelect({ droneId, deliveryId })` follows a click on an alert,

@@ -1,4 +1,4 @@
-// The statistics above the map: the fleet as the page knows it, and what the gateway counts over the last minutes.
+// The statistics: the fleet as the page knows it, and what the gateway counts over the last minutes.
 
 import { byId, el, setData, setText } from "./dom.js";
 import { duration, nothing, number, words } from "./format.js";

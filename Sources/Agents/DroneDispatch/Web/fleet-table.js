@@ -115,6 +115,7 @@ function makeRow(delivery, onSelect) {
         status: el("span", { class: "chip" }),
         open: el("button", { type: "button", class: "link", "aria-pressed": "false", on: { click: select } }),
         terms: el("span", { class: "terms" }),
+        window: el("span", { class: "terms muted" }),
         weight: cell("Weight", "n weight"),
         drone: cell("Drone", "drone"),
         age: cell("Age", "n age"),
@@ -125,7 +126,7 @@ function makeRow(delivery, onSelect) {
     };
     row.node = el(
         "tr", { role: "row", data: { id: delivery.id } },
-        cell("Status", "status", row.status), cell("Delivery", "id", row.open, row.terms),
+        cell("Status", "status", row.status, row.terms), cell("Delivery", "id", row.open, row.window),
         row.weight, row.drone, row.age,
         cell("Created", "n step", row.created), cell("Assigned", "n step", row.assigned),
         cell("Picked up", "n step", row.picked), cell("Delivered", "n step", row.delivered));
@@ -141,6 +142,7 @@ function fill(row, delivery) {
     setText(row.open, delivery.reference ?? shortId(delivery.id));
     row.open.title = `Show delivery ${delivery.reference ?? delivery.id}`;
     row.terms.replaceChildren(...termChips(delivery));
+    setText(row.window, isOpen(delivery) ? windowText(delivery) : "");
     setText(row.weight, `${number(delivery.weight, 2)} kg`);
     setText(row.drone, delivery.drone_id ? shortId(delivery.drone_id) : nothing);
     row.drone.title = delivery.drone_id ?? "";
@@ -148,14 +150,13 @@ function fill(row, delivery) {
     fillTimes(row, delivery);
 }
 
-/** Returns chips for a priority other than normal, for lateness, and for the time window of an open delivery. */
+/** Returns chips for a priority other than normal, and for lateness. */
 function termChips(delivery) {
     const { priority = "normal", late } = delivery;
     const chip = (text, tone = "") => el("span", { class: `chip ${tone}` }, text);
     return [
         priority !== "normal" && chip(priority, priorityTone[priority]),
         late && chip("late", "bad"),
-        isOpen(delivery) && el("span", { class: "muted" }, windowText(delivery)),
     ].filter(Boolean);
 }
 

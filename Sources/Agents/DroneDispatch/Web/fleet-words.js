@@ -39,6 +39,7 @@ const alerts = new Map(Object.entries({
     late: "is later than expected",
     waiting: "waits for a drone",
     window_missed: "missed its latest time",
+    parcel_failed: "has failed with its parcel on board",
     no_fly: "is in a no-fly area",
     too_close: "is too close to another drone",
     wrong_height: "is at the wrong height",

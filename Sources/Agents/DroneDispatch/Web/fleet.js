@@ -25,6 +25,7 @@ import { alertList } from "./fleet-alerts.js";
 import { cityReader, noFlyAreas } from "./fleet-city.js";
 import { setUpFleetCommands } from "./fleet-commands.js";
 import { setUpSearch } from "./fleet-search.js";
+import { setUpTabs } from "./fleet-tabs.js";
 import { batteryText } from "./fleet-words.js";
 import { ClosureForm } from "./closure-form.js";
 import { closureList } from "./closure-list.js";
@@ -163,6 +164,7 @@ const renderSelection = throttled(DETAILS_EVERY_MS, () => {
 });
 
 setUpSignIn();
+setUpTabs();
 setUpLegend();
 setUpSearch(() => [
     ...allDrones().map(({ id, type, status }) => ({ name: id, note: `${type}, ${words(status)}`, choose: () => showDrone(id) })),
@@ -212,10 +214,10 @@ poll("statistics", STATS_EVERY_MS, async () => {
         stats = await get("/fleet/stats");
         showDispatcher(stats);
         if (!history.isLookingBack) showStats(stats);
-        byId("statistics").classList.remove("old");
+        for (const tiles of document.querySelectorAll(".statistics")) tiles.classList.remove("old");
         setText(byId("served-by"), gateway.name ? `Served by ${gateway.name}` : "");
     } catch (problem) {
-        byId("statistics").classList.add("old");
+        for (const tiles of document.querySelectorAll(".statistics")) tiles.classList.add("old");
         throw problem;
     }
 });

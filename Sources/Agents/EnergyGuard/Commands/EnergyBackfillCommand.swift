@@ -22,7 +22,8 @@ struct EnergyBackfillCommand: AsyncParsableCommand {
     @Option(help: "Days to fill.") var days = 60
     @Option(help: "Minutes between two readings.") var every = 30
     @Option(help: "Meter file to take the readings from.") var file: String?
-    @Option(help: "Time zone of the file's times without an offset, as in Europe/Rome. Default: UTC+01:00.")
+    @Option(
+        help: "Time zone of times without an offset, as in Europe/Rome. Default: the building's, or else UTC+01:00.")
     var timeZone: String?
     @Flag(help: "Also fill from each floor's newest reading to now, as after an interrupted backfill.") var resume =
         false
@@ -45,7 +46,8 @@ struct EnergyBackfillCommand: AsyncParsableCommand {
         }
         let (spanMs, everyMs) = (Int64(days) * 86_400_000, Int64(every) * 60_000)
         var settings = ReplaySettings()
-        if let timeZone { settings.zone = try ZoneFile.zone(named: timeZone) }
+        let building = try await CommandZone(flag: timeZone, flags)
+        if let zone = building.zone { settings.zone = zone }
         let series = try file.map { try SensorSource.meterFile(path: $0, settings: settings) }
         for warning in series?.warnings ?? [] { Console.error(warning) }
         if let lines = series?.lines, lines.bad + lines.missing > 0 {
@@ -53,8 +55,10 @@ struct EnergyBackfillCommand: AsyncParsableCommand {
             Console.error("\(lines.bad + lines.missing) lines of the file are skipped")
         }
         let numbers = try series.flatMap { try Self.floors(of: $0, wanted: floors == nil ? nil : given) } ?? given
-        let history = try OriginalEnergy.history(of: numbers, environment: ProcessInfo.processInfo.environment)
-        let report = try await EnergySession(flags).run { store in
+        var history = try OriginalEnergy.history(of: numbers, environment: ProcessInfo.processInfo.environment)
+        history.zone = building.zone ?? history.zone
+        try building.requireAnswer()
+        let report = try await EnergySession(flags).run { [history] store in
             let nowMs = EnergyTime.nowMs()
             var source: any PastReadings
             if let series {

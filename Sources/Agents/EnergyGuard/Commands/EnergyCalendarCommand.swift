@@ -34,7 +34,7 @@ struct EnergyCalendarCommand: AsyncParsableCommand {
                 """)
 
         @Argument(help: "The calendar, or - for standard input.") var file: String
-        @Option(help: "The building's time zone, as in Europe/Rome. Only events with times in UTC need it.")
+        @Option(help: "Time zone for events with times in UTC, as in Europe/Rome. Default: the building's.")
         var timeZone: String?
         @Flag(help: "Print the holidays, and store nothing.") var dryRun = false
         @OptionGroup var flags: ClientFlags
@@ -42,15 +42,18 @@ struct EnergyCalendarCommand: AsyncParsableCommand {
 
         func run() async throws {
             let bytes = try Files.read(file == "-" ? "/dev/stdin" : file, bytesMax: CalendarFile.bytesMax)
-            let zone = try timeZone.map { try ZoneFile.zone(named: $0) }
+            let building = try await CommandZone(flag: timeZone, flags)
             let read: CalendarFile
             do {
-                read = try CalendarFile(bytes, zone: zone)
+                read = try CalendarFile(bytes, zone: building.zone)
                 _ = try CalendarDocument(read.calendar).encoded()
             } catch let error as CalendarError {
                 throw ConfigurationError.refused("\(file): \(error)")
             }
-            if !dryRun { try await EnergySession(flags).run { try await $0.setCalendar(read.calendar) } }
+            if !dryRun {
+                try building.requireAnswer()
+                try await EnergySession(flags).run { try await $0.setCalendar(read.calendar) }
+            }
             CalendarReport(read.calendar, notes: read.notes).print(format)
         }
     }

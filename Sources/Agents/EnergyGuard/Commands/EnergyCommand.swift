@@ -27,11 +27,16 @@ struct EnergySession: Sendable {
     /// Connects, runs `body` with the documents, and disconnects.
     func run<Result: Sendable>(_ body: @escaping @Sendable (EnergyStore) async throws -> Result) async throws -> Result
     {
-        let logger = context.logger("energy")
-        return try await session.run { client in
-            let store = EnergyStore(client: client, logger: logger)
+        try await read { store in
             try await store.makeTopics()
             return try await body(store)
         }
+    }
+
+    /// The same without creating the topics.
+    func read<Result: Sendable>(_ body: @escaping @Sendable (EnergyStore) async throws -> Result) async throws -> Result
+    {
+        let logger = context.logger("energy")
+        return try await session.run { try await body(EnergyStore(client: $0, logger: logger)) }
     }
 }

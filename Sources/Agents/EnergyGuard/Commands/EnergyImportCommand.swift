@@ -12,8 +12,9 @@ struct EnergyImportCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "import", abstract: "Import a meter's file (CSV, XLSX, JSON, NEM12, Green Button, ZIP) or a feed.",
         discussion: """
-            The import works out the columns, units and intervals, and prints what it understood with the kWh of each day. If a \
-            file can be read in two ways, nothing is imported and the error names the flag that decides.
+            The import works out the columns, units and intervals, and prints what it understood with the kWh of each day. Where \
+            the file does not prove its unit, its column, its time zone, or whether times are starts or ends, a terminal asks. A \
+            script gets a warning with the flags that decide, or an error if no reading is the likely one.
 
             A flag names a column as NAME or NAME:UNIT, and several as L1+L2+L3. In JSON, dots select members. Messages on \
             standard input are published as they arrive.
@@ -25,8 +26,11 @@ struct EnergyImportCommand: AsyncParsableCommand {
 
     @Argument(help: "The file, or - for standard input.") var file: String
     @Option(help: "The floor of all readings.") var floor: Int?
-    @Option(help: "Time zone of the building's days, and of times without an offset, as in Europe/Rome.")
-    var timeZone = "UTC"
+    @Option(
+        help:
+            "Time zone of days, and of times without an offset, as in Europe/Rome. Default: the building's, or else UTC."
+    )
+    var timeZone: String?
     @Flag(help: "Print what was understood and the readings, and publish nothing.") var dryRun = false
     @Option(help: "The import that this file corrects, as `stormo energy imports` lists it.") var replace: String?
     @Option(help: "Column with the floor's number. Default: piano or floor.") var floorColumn: String?
@@ -66,9 +70,11 @@ struct EnergyImportCommand: AsyncParsableCommand {
     func run() async throws {
         let report: ImportReport
         do {
-            let options = try MeterFileOptions { MeterFileOptions.Name(rawValue: $0).flatMap(value(of:)) }
+            // Malformed flags are refused before the cluster is asked.
+            _ = try options(in: nil)
+            let building = try await CommandZone(flag: timeZone, flags)
             report =
-                file == "-" ? try await importInput(options) : try await importFile(ByteSource(path: file), options)
+                file == "-" ? try await importInput(building) : try await importFile(ByteSource(path: file), building)
         } catch let refusal as MeterFileRefusal where refusal.isUsageError {
             throw ValidationError(refusal.description)
         } catch  where error is MeterFileRefusal || error is FileProblem {
@@ -79,6 +85,12 @@ struct EnergyImportCommand: AsyncParsableCommand {
     }
 
     private var name: String { file == "-" ? "standard input" : String(file.split(separator: "/").last ?? "") }
+
+    private func options(in zone: CivilZone?) throws(MeterFileRefusal) -> MeterFileOptions {
+        try MeterFileOptions(zone: zone ?? .utc, isZoneAssumed: zone == nil) {
+            MeterFileOptions.Name(rawValue: $0).flatMap(value(of:))
+        }
+    }
 
     private func value(of option: MeterFileOptions.Name) -> String? {
         switch option {
@@ -107,17 +119,47 @@ struct EnergyImportCommand: AsyncParsableCommand {
         }
     }
 
-    /// The summary goes to standard error, because scripts read the readings or the report from standard output.
-    private func importFile(_ source: ByteSource, _ options: MeterFileOptions) async throws -> ImportReport {
+    private func read(_ source: ByteSource, _ options: MeterFileOptions) throws(MeterFileRefusal) -> MeterFile {
         var line = LiveLine(isPatient: true)
-        let read = Result {
-            try MeterFile(source, options: options, nowMs: EnergyTime.nowMs()) { share in
-                line.show("reading the file: \(Int(100 * share)) %")
-                return true
-            }
+        defer { line.clear() }
+        return try MeterFile(source, options: options, nowMs: EnergyTime.nowMs()) { share in
+            line.show("reading the file: \(Int(100 * share)) %")
+            return true
         }
-        line.clear()
-        let meterFile = try read.get()
+    }
+
+    /// Reads the file again after each answer, until no question is left.
+    private func readAsking(_ source: ByteSource, _ given: MeterFileOptions) throws(MeterFileRefusal) -> MeterFile {
+        var (options, answers) = (given, [MeterFileRefusal.Choice]())
+        while true {
+            let question: MeterFileQuestion
+            do throws(MeterFileRefusal) {
+                let file = try read(source, options)
+                guard let first = file.summary.questions.first else {
+                    if !answers.isEmpty {
+                        Console.error("As flags, your answers are: \(answers.map(\.flag).joined(separator: " "))")
+                    }
+                    return file
+                }
+                question = first
+            } catch {
+                guard !error.choices.isEmpty else { throw error }
+                question = MeterFileQuestion(text: error.reason, choices: error.choices)
+            }
+            guard let choice = ImportDialogue.ask(question.text, question.choices) else {
+                throw MeterFileRefusal("the question has no answer", question.choices)
+            }
+            options = try options.taking(choice)
+            // A later answer may replace an earlier one.
+            answers = answers.filter { $0.option != choice.option && options.includes($0) } + [choice]
+        }
+    }
+
+    /// The summary goes to standard error, because scripts read the readings or the report from standard output.
+    private func importFile(_ source: ByteSource, _ building: CommandZone) async throws -> ImportReport {
+        let options = try options(in: building.zone)
+        let mayAsk = Console.isInteractive && format.output == .table && file != "-"
+        let meterFile = try mayAsk ? readAsking(source, options) : read(source, options)
         for text in meterFile.summary.lines { Console.error(text) }
         var report = ImportReport(meterFile.summary)
         guard !dryRun else {
@@ -125,6 +167,7 @@ struct EnergyImportCommand: AsyncParsableCommand {
             while let batch = try readings.next(), FeedImport.print(batch) {}
             return report
         }
+        try building.requireAnswer()
         let imported = ImportFile(meterFile, name: name, overrides: self.override)
         let total = imported.parts.reduce(0) { $0 + $1.readings }
         let (result, warnings) = try await EnergySession(flags).run { store in
@@ -143,17 +186,18 @@ struct EnergyImportCommand: AsyncParsableCommand {
     }
 
     /// A feed is published as it arrives. Anything else is read to its end first, like a file.
-    private func importInput(_ options: MeterFileOptions) async throws -> ImportReport {
+    private func importInput(_ building: CommandZone) async throws -> ImportReport {
         let feed: FeedImport
-        switch try await FeedImport.open(options) {
-        case .file(let source): return try await importFile(source, options)
+        switch try await FeedImport.open(options(in: building.zone)) {
+        case .file(let source): return try await importFile(source, building)
         case .feed(let opened): feed = opened
         }
         guard !self.override else { throw ValidationError("--override takes a file, and standard input is a feed") }
         guard replace == nil else { throw ValidationError("--replace takes a file, and standard input is a feed") }
+        if !dryRun { try building.requireAnswer() }
         let (report, past) =
             dryRun ? try await feed.run(nil) : try await EnergySession(flags).run { try await feed.run($0) }
         guard let past else { return report }
-        return report.adding(try await importFile(past, options))
+        return report.adding(try await importFile(past, building))
     }
 }

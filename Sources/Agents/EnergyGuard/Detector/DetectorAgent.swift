@@ -1,6 +1,8 @@
 import ApplicationKit
 import EnergyGuardRules
+import FoundationEssentials
 import Gateway
+import Logging
 import ServiceLifecycle
 import Settings
 
@@ -22,8 +24,9 @@ enum DetectorAgent: Agent {
         .energy, "remind", default: "4h", in: 0...(30 * 86_400_000),
         "An alert that lasts for so long after its notification and that nobody has acknowledged is notified again; 0 for never."
     )
+    private static let thresholdsAlias = "THRESHOLDS_PATH"
     static let thresholds = Setting.path(
-        .energy, "thresholds", aliases: [EnvironmentAlias("THRESHOLDS_PATH")],
+        .energy, "thresholds", aliases: [EnvironmentAlias(thresholdsAlias)],
         "File of thresholds (JSON, as from `GET /admin/thresholds`) that the detector uses when none were set yet; "
             + "deploy/sample-data/thresholds.json is an example.")
     static let statePause = Setting.duration(
@@ -43,7 +46,15 @@ enum DetectorAgent: Agent {
         shared.statePauseMs = Int64(clamping: try settings.value(statePause))
         var configuration = DetectorConfiguration()
         configuration.isDryRun = try settings.value(dryRun)
-        if let path = try settings.optional(thresholds) {
+        let path = try settings.optional(thresholds)
+        // The original creates the file of its variable later. Any other missing file is a mistake.
+        if let path, path == ProcessInfo.processInfo.environment[thresholdsAlias],
+            !FileManager.default.fileExists(atPath: path)
+        {
+            logger.warning(
+                "\(thresholdsAlias) names no file, so the first limits are the default ones",
+                metadata: ["path": "\(path)"])
+        } else if let path {
             do { configuration.initialThresholds = try ThresholdsDocument.read(path: path) } catch {
                 throw .refused("\(path) holds no thresholds: \(error)")
             }

@@ -62,6 +62,8 @@ package struct MeterCapture: Sendable {
     private let nowMs: Int64
     /// The mapping of every Tasmota device in the capture.
     var mapping: FieldMapping?
+    /// Whether `zone` has placed a reading that nothing else could.
+    private(set) var hasLocalTimes = false
     private var states: [String: DeviceState] = [:]
     private var checksum = TelegramChecksum()
     /// The time that the recorder gave the last line that had one, ms since 1970.
@@ -99,7 +101,9 @@ package struct MeterCapture: Sendable {
         let line = Line(bytes)
         switch line.time {
         case .instant(let ms): recordedMs = ms
-        case .local(let ms): recordedMs = zone.moment(localMs: ms, after: recordedMs.map { $0 - 1 }) ?? recordedMs
+        case .local(let ms):
+            recordedMs = zone.moment(localMs: ms, after: recordedMs.map { $0 - 1 }) ?? recordedMs
+            hasLocalTimes = true
         case nil: break
         }
         var changed: [String: DeviceState] = [:]
@@ -107,6 +111,7 @@ package struct MeterCapture: Sendable {
         for message in try MeterMessage.decode(
             topic: line.topic, payload: line.payload, mapping: { [mapping] _ in mapping }) where !message.isUnmapped
         {
+            if recordedMs == nil, case .local? = message.time { hasLocalTimes = true }
             var state = changed[message.device] ?? states[message.device] ?? DeviceState(message.format)
             let joined = state.add(message, receivedMs: recordedMs ?? receivedMs ?? nowMs, zone: zone)
             if let problem = state.problem { throw PayloadError(description: problem) }

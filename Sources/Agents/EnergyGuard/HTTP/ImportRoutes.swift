@@ -103,7 +103,9 @@ final class ImportRoutes: Sendable {
     private func withFile(of call: Call, floor: Int? = nil, _ body: (MeterFile) async throws -> Response) async throws
         -> Response
     {
-        var options = try MeterFileOptions(zone: energy.settings.rules.baseline.zone) { call.query[$0] }
+        let settings = energy.settings
+        var options = try MeterFileOptions(zone: settings.rules.baseline.zone, isZoneAssumed: settings.givenZone == nil)
+        { call.query[$0] }
         options.floor = options.floor ?? floor
         defer { filesInProgress.withLock { $0 -= 1 } }
         let inProgress = filesInProgress.withLock { count in

@@ -39,6 +39,8 @@ package struct MeterFileOptions: Sendable {
     package var floor: Int?
     /// The zone of the building's days, and of times that do not state theirs.
     package var zone = CivilZone.utc
+    /// Whether nobody has given `zone`.
+    private(set) var isZoneAssumed: Bool
     /// Whether the blocks of a table are told apart; see ``TableBlocks``.
     var separatesBlocks = false
     private(set) var nominalVoltage: Double?
@@ -50,8 +52,11 @@ package struct MeterFileOptions: Sendable {
     private var given: [Name: String] = [:]
 
     /// Reads the options from flags or query parameters. `zone` applies unless `time-zone` is given.
-    package init(zone: CivilZone = .utc, _ value: (String) -> String? = { _ in nil }) throws(MeterFileRefusal) {
+    package init(zone: CivilZone = .utc, isZoneAssumed: Bool = false, _ value: (String) -> String? = { _ in nil })
+        throws(MeterFileRefusal)
+    {
         for name in Name.allCases { given[name] = value(name.rawValue) }
+        self.isZoneAssumed = isZoneAssumed && given[.timeZone] == nil
         for name in [Name.monthFirst, .dayFirst, .netPhases]
         where try parse(name, "true or false", { Bool($0) }) == false {
             given[name] = nil
@@ -84,13 +89,20 @@ package struct MeterFileOptions: Sendable {
         isMonthFirst = given[.monthFirst] != nil ? true : given[.dayFirst] != nil ? false : nil
     }
 
-    /// The options after the user has taken a choice.
+    /// The options after the user has taken a choice. One that names the consumption replaces another that does.
     func taking(_ choice: MeterFileRefusal.Choice) throws(MeterFileRefusal) -> Self {
-        var options = try Self(zone: zone) { name in
-            name == choice.option ? choice.value : Name(rawValue: name).flatMap { given[$0] }
+        let consumption = [Name.energy, .usage, .meanPower].map(\.rawValue)
+        var options = try Self(zone: zone, isZoneAssumed: isZoneAssumed) { name in
+            if name == choice.option { return choice.value }
+            let isReplaced = consumption.contains(choice.option) && consumption.contains(name)
+            return Name(rawValue: name).flatMap { isReplaced && !excludes($0) ? nil : given[$0] }
         }
         options.floor = floor
         return options
+    }
+
+    func includes(_ choice: MeterFileRefusal.Choice) -> Bool {
+        Name(rawValue: choice.option).map { given[$0] == choice.value } ?? false
     }
 
     /// The text of an option.

@@ -3,7 +3,7 @@ import Tables
 /// Why a file is not imported, with the options that would decide.
 package struct MeterFileRefusal: Error, Encodable, Equatable, Sendable, CustomStringConvertible {
     /// One way to read the file.
-    package struct Choice: Encodable, Equatable, Sendable {
+    package struct Choice: Encodable, Equatable, Sendable, CustomStringConvertible {
         /// One of ``MeterFileOptions/names``.
         package var option: String
         /// `true` for an option without a value.
@@ -15,8 +15,10 @@ package struct MeterFileRefusal: Error, Encodable, Equatable, Sendable, CustomSt
             (self.option, self.value, self.meaning) = (option.rawValue, value, meaning)
         }
 
+        package var description: String { meaning.isEmpty ? flag : "\(flag) (\(meaning))" }
+
         /// The flag as a shell takes it.
-        fileprivate var flag: String {
+        var flag: String {
             guard value != "true" else { return "--\(option)" }
             let isPlain = value.allSatisfy { $0.isLetter || $0.isNumber || "._-+:/=".contains($0) }
             let word =
@@ -31,7 +33,7 @@ package struct MeterFileRefusal: Error, Encodable, Equatable, Sendable, CustomSt
         case reason, choices
     }
 
-    private static let choicesMax = 12
+    static let choicesMax = 12
 
     package let reason: String
     package let choices: [Choice]
@@ -77,7 +79,6 @@ package struct MeterFileRefusal: Error, Encodable, Equatable, Sendable, CustomSt
     }
 
     package var description: String {
-        let ways = choices.map { $0.meaning.isEmpty ? $0.flag : "\($0.flag) (\($0.meaning))" }
-        return ways.isEmpty ? reason : "\(reason): give \(ways.joined(separator: " or "))"
+        choices.isEmpty ? reason : "\(reason): give \(choices.map(\.description).joined(separator: " or "))"
     }
 }

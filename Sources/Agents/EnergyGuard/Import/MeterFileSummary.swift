@@ -55,7 +55,7 @@ package struct MeterFileSummary: Encodable, Sendable {
     }
 
     private enum CodingKeys: String, CodingKey {
-        case understood, warnings, floors, skipped, unused
+        case understood, warnings, questions, floors, skipped, unused
         case withoutRegister = "without_register"
     }
 
@@ -63,6 +63,8 @@ package struct MeterFileSummary: Encodable, Sendable {
     package var understood: [String] = []
     /// Assumptions, and the first skipped lines.
     package var warnings: [String] = []
+    /// Each is among the warnings too.
+    package var questions: [MeterFileQuestion] = []
     package var floors: [Floor] = []
     /// The columns of changing numbers that are not used, each with its total and the option that makes it the consumption.
     package var unused: [MeterFileRefusal.Choice] = []
@@ -116,7 +118,8 @@ extension MeterFileSummary {
             }
             floors.append(floor)
         }
-        (understood, warnings) = (readings.findings.understood, readings.findings.warnings + warnings)
+        (understood, questions) = (readings.findings.understood, readings.findings.questions)
+        warnings = questions.map(\.warning) + readings.findings.warnings + warnings
         (missing, unused) = (readings.missing, readings.findings.unused)
         let kwh = floors.map(\.kwh).reduce(0, +)
         isEstimated = abs(readings.heldSurplusKwh) > max(0.001, Self.integrationShareMax * kwh)

@@ -21,7 +21,7 @@ extension MeterSeries {
     }
 
     private init(inferring source: ByteSource, _ settings: ReplaySettings) throws {
-        let (file, namesFloors) = try Self.imported(source, zone: settings.zone)
+        let (file, namesFloors) = try Self.imported(source, settings)
         guard file.summary.floors.reduce(0, { $0 + $1.readings }) <= settings.maxRows else {
             throw MeterFileError.tooManyRows(most: settings.maxRows)
         }
@@ -36,8 +36,10 @@ extension MeterSeries {
     }
 
     /// A file that does not name its floors is read as one meter.
-    private static func imported(_ source: ByteSource, zone: CivilZone) throws -> (file: MeterFile, namesFloors: Bool) {
-        var options = try MeterFileOptions(zone: zone)
+    private static func imported(_ source: ByteSource, _ settings: ReplaySettings) throws -> (
+        file: MeterFile, namesFloors: Bool
+    ) {
+        var options = try MeterFileOptions(zone: settings.zone, isZoneAssumed: settings.isZoneAssumed)
         do { return (try MeterFile(source, options: options, nowMs: EnergyTime.nowMs()), true) } catch {
             guard error == .withoutFloor else { throw error }
         }

@@ -29,9 +29,12 @@ enum IngestorAgent: Agent {
         context.statistics.add { ingestor.statistics }
         let indexSize = try context.settings.value(OriginalEnergy.indexSize)
         return ClosureService {
-            async let _ = untilReachable(pausesMs: store.settings.pausesMs, context.logger) {
-                try await store.setIndexSize(indexSize)
+            let sizing = Task {
+                try await untilReachable(pausesMs: store.settings.pausesMs, context.logger) {
+                    try await store.setIndexSize(indexSize)
+                }
             }
+            defer { sizing.cancel() }
             try await ingestor.run(consuming: context.client)
         }
     }

@@ -173,7 +173,11 @@ package struct SimulatorSettings: Equatable, Sendable {
 /// How meter files are read and played.
 package struct ReplaySettings: Equatable, Sendable {
     /// The zone of files in local time, French winter time unless it is set: that of the household format's data.
-    package var zone = CivilZone(name: "UTC+01:00", utcOffsetMinutes: 60)
+    package var zone = CivilZone(name: "UTC+01:00", utcOffsetMinutes: 60) {
+        didSet { isZoneAssumed = false }
+    }
+    /// Whether nobody has set `zone`.
+    package private(set) var isZoneAssumed = true
 
     /// Time that one row of the household format stands for, ms: its power is the mean of one minute.
     package var householdRowMs: Int64 = 60_000

@@ -12,12 +12,7 @@ extension EnergyAgentSettings {
         let name = try settings.value(EnergyGuardSettings.timeZone)
         let zone: CivilZone
         do throws(ZoneFile.Missing) { zone = try ZoneFile.zone(named: name) } catch { throw .refused("\(error)") }
-        rules.baseline.zone = zone
-        // Demo meters and files keep their own unless somebody says where the building is.
-        if settings.isGiven(EnergyGuardSettings.timeZone.definition) {
-            rules.simulator.zone = zone
-            rules.replay.zone = zone
-        }
+        if settings.isGiven(EnergyGuardSettings.timeZone.definition) { setZone(zone) }
         notificationsMax = try settings.value(EnergyGuardSettings.notificationsMax)
         rules.notifications.suppressMs = Int64(clamping: try settings.value(EnergyGuardSettings.suppress))
     }

@@ -8,7 +8,8 @@ enum EnergyGuardSettings {
         "How long readings are kept in a floor's history.")
     static let timeZone = Setting.text(
         .energy, "time-zone", default: "UTC",
-        "Time zone of the building, as in Europe/Rome: what is a day, a weekday and a half hour.")
+        "Time zone of the building, as in Europe/Rome: what is a day, a weekday and a half hour. "
+            + "Commands and replays that lack it use that of the gateway that started last.")
     static let notificationsMax = Setting.integer(
         .energy, "notifications-max", default: 1_000, in: 1...100_000, unit: "notifications",
         aliases: [EnvironmentAlias("NOTIFY_BUFFER_SIZE")],

@@ -97,8 +97,8 @@ package final class SensorSimulator: Service, Sendable {
         try await untilReachable(pausesMs: store.settings.pausesMs, logger) { () throws(ClientError) in
             try await self.store.makeTopics()
         }
-        // It is cancelled when the simulation ends.
-        async let _: Void = taken.watch()
+        let watch = Task { try await taken.watch() }
+        defer { watch.cancel() }
         let source = try await start()
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { try await self.generate(source) }

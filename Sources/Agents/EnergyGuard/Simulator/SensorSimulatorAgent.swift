@@ -47,10 +47,31 @@ enum SensorSimulatorAgent: Agent {
             || [floors.definition, replay.definition, sampleBuilding.definition].contains(where: isGiven)
     }
 
+    /// A file that cannot be replayed is refused at once. It is read again if the gateways have a zone and this process has none.
     static func service(_ context: AgentContext) throws(ConfigurationError) -> any Service {
+        let shared = try EnergyAgentSettings(context.settings)
+        let unzoned = try simulator(context, shared)
+        guard shared.givenZone == nil, context.settings.isGiven(replay.definition) else { return unzoned }
+        let store = EnergyStore(client: context.client, settings: shared, logger: context.logger)
+        return ClosureService {
+            try await untilEnded {
+                let stored = try await untilReachable(pausesMs: shared.pausesMs, context.logger) {
+                    try await store.storedZone()
+                }
+                guard let stored else { return try await unzoned.run() }
+                var zoned = shared
+                zoned.setZone(stored)
+                try await simulator(context, zoned).run()
+            }
+        }
+    }
+
+    private static func simulator(_ context: AgentContext, _ given: EnergyAgentSettings) throws(ConfigurationError)
+        -> SensorSimulator
+    {
         let settings = context.settings
         let speed = try settings.value(AgentSettings.speed)
-        var shared = try EnergyAgentSettings(settings)
+        var shared = given
         let seconds =
             settings.isGiven(interval.definition) ? nil : try settings.optional(OriginalEnergy.intervalSeconds)
         var intervalMs = try settings.value(interval)

@@ -5,6 +5,9 @@ package struct EnergyAgentSettings: Sendable {
     /// Numbers of the rules.
     package var rules = EnergySettings()
 
+    /// `energy.time-zone`; nil if it is not set.
+    private(set) var givenZone: CivilZone?
+
     /// How long a reading stays in the history, ms: 30 days.
     package var historyTTLMs: UInt64 = 30 * 86_400_000
 
@@ -175,6 +178,11 @@ package struct EnergyAgentSettings: Sendable {
     package var partitions: UInt32 = 8
 
     package init() {}
+
+    /// Demo meters and files keep their own zone unless somebody says where the building is.
+    mutating func setZone(_ zone: CivilZone) {
+        (givenZone, rules.baseline.zone, rules.simulator.zone, rules.replay.zone) = (zone, zone, zone, zone)
+    }
 
     /// Until when the writes of a reading may be delayed, ms since 1970. Its producer's clock may be ahead.
     func writeDeadlineMs(of newest: IngestPlan.Newest) -> Int64 {

@@ -89,7 +89,7 @@ export class EnergyBars {
         if (onSelect) this.#followPointer(onSelect);
     }
 
-    /** Draws import and export of the first node, or with `byMeter` the net energy of the nodes directly under it. */
+    /** Draws import, self-consumed energy and export of the first node, or with `byMeter` the net energy of the nodes directly under it. */
     show(report, byMeter = false) {
         this.#report = report;
         // Quarters of an hour are shown as power, in which the peak and the demand charge are stated.
@@ -118,6 +118,7 @@ export class EnergyBars {
             ]
             : [
                 series(drawnName(node), node.periods, this.#color("--accent"), ({ kwh }) => kwh),
+                report.selfConsumed && series("Self-consumed solar", report.selfConsumed, this.#color("--warn-mark"), ({ kwh }) => kwh),
                 node.exported_kwh !== undefined &&
                 series("Exported", node.periods, this.#color("--good"), (total) => total.exported_kwh, -1),
             ];

@@ -33,6 +33,7 @@ import {
     money,
     nodeName,
 } from "./energy-figures.js";
+import { loadReport } from "./energy-reports.js";
 import { currentView } from "./energy-tabs.js";
 import { chosen, go, link, navigation, remember } from "./energy-view.js";
 import { showWaste } from "./energy-waste.js";
@@ -42,6 +43,8 @@ const EVERY_MS = 15_000;
 const PAUSE_FACTOR = 20;
 /** The longest range that the gateway reports on, in days. */
 const DAYS_MAX = 3_650;
+/** The days of the first chart: whole weeks, so that the period before has the same weekdays. */
+const RECENT_DAYS = 28;
 const DEFAULT_RANGE = { from: null, to: null, by: null };
 
 /** The query that selects the meter or group of the address. */
@@ -122,10 +125,11 @@ export class Building {
         byId("range-csv").addEventListener("click", () => this.#saveTable().catch((problem) => showNotes([explain(problem)])));
     }
 
-    /** The calendar unit around the newest visible day that has data, or all days with data. */
+    /** The calendar unit around the newest visible day that has data, or the recent or all days with data. */
     #rangeOf(unit) {
         const { first, last } = this.#outline.days;
         if (unit === "all") return latestDays(this.#outline.days, DAYS_MAX);
+        if (unit === "recent") return latestDays(this.#outline.days, RECENT_DAYS);
         const visible = this.#report ? lastDay(this.#report) : last;
         return rangeAround(visible < first || visible > last ? last : visible, unit);
     }
@@ -188,7 +192,9 @@ export class Building {
         this.#report = report;
         setText(byId("range-title"), rangeName(report));
         if (isNewRange) [byId("range-first").value, byId("range-last").value] = [dateOf(report.from), lastDay(report)];
-        for (const button of byId("range-units").children) button.ariaPressed = String(button.value === unitOf(report));
+        const [shown, recent] = [simplified(report), this.#rangeOf("recent")];
+        const unit = unitOf(report) ?? (shown.from === recent.from && shown.to === recent.to ? "recent" : null);
+        for (const button of byId("range-units").children) button.ariaPressed = String(button.value === unit);
         byId("range-by").value = report.by;
         byId("range-compare").value = chosen("compare") ?? "";
         byId("range-next").disabled = Date.parse(report.to) > Date.parse(this.#outline.now);
@@ -204,7 +210,7 @@ export class Building {
                 ? costTable(report)
                 : el("p", { class: "empty" }, link({ view: "setup" }, "Enter the tariff"), " to see what this energy costs."),
         );
-        showWaste(byId("range-waste"), report, selectedPart());
+        showWaste(byId("range-waste"), report, selectedPart(), this.#outline);
         this.#drawChart();
     }
 
@@ -233,16 +239,15 @@ async function load() {
     const part = selectedPart();
     if (!outline.days) return { outline };
     const last = [outline.days.last, outline.today].sort()[0];
-    const thisMonth = rangeAround(last, "month");
-    const usual = last === outline.today ? thisMonth : latestDays(outline.days, 366);
+    // Just after midnight, the newest data of a live meter is still yesterday's.
+    const usual = latestDays(outline.days, last >= addDays(outline.today, -1) ? RECENT_DAYS : 366);
     const wanted = {
         ...(chosen("from") ? { from: chosen("from"), to: chosen("to") } : usual),
         by: chosen("by"),
         compare: chosen("compare"),
     };
-    const month = getBuilding("/report", { ...part, ...thisMonth });
-    const isThisMonth = wanted.from === thisMonth.from && wanted.to === thisMonth.to && wanted.by === null && wanted.compare === null;
-    const range = isThisMonth ? month : getBuilding("/report", { ...part, ...wanted }).catch((problem) => {
+    const month = getBuilding("/report", { ...part, ...rangeAround(last, "month") });
+    const range = loadReport(part, wanted).catch((problem) => {
         if (problem.code !== "invalid_parameter") throw problem;
         return problem;
     });

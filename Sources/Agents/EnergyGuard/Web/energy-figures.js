@@ -1,4 +1,4 @@
-// The figures and tables of a report of `GET /building/report`, for the screen and for paper.
+// The figures and tables of a report that `loadReport` returns, for the screen and for paper.
 
 import { el } from "./dom.js";
 import { fixed, nothing, number } from "./format.js";
@@ -22,6 +22,12 @@ export function buildingAddress(path, parameters) {
 
 export function nodeName({ name, floor }) {
     return name ?? (floor === undefined ? "Building" : `Floor ${floor}`);
+}
+
+/** The names of the first few nodes, and the number of the others. */
+export function nodeNames(nodes) {
+    return nodes.slice(0, NAMED_MAX).map(nodeName).join(", ") +
+        (nodes.length > NAMED_MAX ? ` and ${number(nodes.length - NAMED_MAX)} more` : "");
 }
 
 /** What a meter draws is its consumption, unless it also exports: then some consumption is covered by generation. */
@@ -77,6 +83,15 @@ export function incompleteChip(figures) {
     return hasData(figures) && !figures.complete ? el("span", { class: "chip", title: qualityNote(figures) }, qualityName(figures)) : null;
 }
 
+/**
+ * The energy that a change compares with the previous period; null if the node's total shows the same change. They differ
+ * early in a range, because the change leaves out the last hour, which a meter may not have reported yet.
+ */
+function comparedKwh({ kwh, change, compared }) {
+    if (typeof change !== "number" || !(compared?.kwh > 0)) return null;
+    return Math.round(100 * (kwh / compared.kwh - 1)) === Math.round(100 * change) ? null : compared.kwh * (1 + change);
+}
+
 /** The key figures of a report's first node, each with that of the previous period. */
 export function keyFigures(report) {
     const [node] = report.nodes;
@@ -90,6 +105,13 @@ export function keyFigures(report) {
     const change = changeChip(report, node);
     if (report.ongoing) change?.append(" so far");
     drawn.append(" ", change ?? incompleteChip(node) ?? "");
+    const { compared } = node;
+    const drawnBefore = report.ongoing && change && compared
+        ? `${period} so far: ${amount(compared.kwh, "kWh")}` +
+            (comparedKwh(node) === null
+                ? ""
+                : `, against ${amount(comparedKwh(node), "kWh")} until ${clockOf(report.previous.compared_until)}`)
+        : before(amount(previous.kwh, "kWh"), previous.complete);
     const price = el("p", { class: `value ${cost ? "" : "unknown"}` }, report.currency ? money(cost?.total, report.currency) : "no tariff");
     if (cost && !cost.complete) price.append(" ", el("span", { class: "chip" }, "incomplete"));
     const highest = headline(peak?.kw, "kW");
@@ -97,7 +119,7 @@ export function keyFigures(report) {
         highest.prepend(el("small", { title: "Readings are missing, or more than a quarter of an hour apart" }, "at least "));
     }
     return [
-        figure(drawnName(node), drawn, before(amount(previous.kwh, "kWh"), previous.complete)),
+        figure(drawnName(node), drawn, drawnBefore),
         node.exported_kwh === undefined
             ? figure("Exported", el("p", { class: "value unknown" }, "not measured"))
             : figure("Exported", headline(node.exported_kwh, "kWh"), before(amount(previous.exported_kwh, "kWh"), previous.complete)),
@@ -143,8 +165,7 @@ function solarFigures({ nodes, currency }, before) {
 export function gapNotes(report) {
     const [node] = report.nodes;
     const silent = report.nodes.filter((one) => one.floor !== undefined && !hasData(one));
-    const names = silent.slice(0, NAMED_MAX).map(nodeName).join(", ") +
-        (silent.length > NAMED_MAX ? ` and ${number(silent.length - NAMED_MAX)} more` : "");
+    const names = nodeNames(silent);
     const rests = report.nodes.filter(({ rest, missing }) => typeof rest?.kwh === "number" && missing.length > 0);
     const exceeded = report.nodes.find(({ rest, kwh }) => rest?.complete && rest.kwh < -0.02 * kwh);
     if (!report.nodes.some(hasData)) return ["There is no data in this range."];
@@ -170,6 +191,14 @@ function energyCell({ kwh, exported_kwh: exported, complete }) {
     return node;
 }
 
+/** The figure of the previous period that a row's change compares. */
+function previousCell(row) {
+    if (!row.compared) return cell(nothing, true, "muted wide");
+    const node = cell(amount(row.compared.kwh), row.compared.complete, "wide");
+    if (comparedKwh(row) !== null) node.append(el("small", { class: "compared" }, `against ${amount(comparedKwh(row))}`));
+    return node;
+}
+
 /** The nodes of a report, each meter's unmetered rest after the last node under it. */
 function withRests(nodes) {
     const rows = [];
@@ -180,7 +209,14 @@ function withRests(nodes) {
     for (const node of nodes) {
         close(node.depth);
         rows.push(node);
-        if (node.rest) open.push({ ...node.rest, isRest: true, depth: node.depth + 1, previous: node.previous.rest ?? { kwh: null } });
+        if (node.rest) {
+            open.push({
+                ...node.rest,
+                isRest: true,
+                depth: node.depth + 1,
+                compared: node.compared && (node.compared.rest ?? { kwh: null }),
+            });
+        }
     }
     close(0);
     return rows;
@@ -215,7 +251,7 @@ export function meterTable(report, title) {
             el("td", { class: "share" }, bar(row.kwh, "drawn"), bar(row.exported_kwh, "exported")),
             energyCell(row),
             !exports ? null : row.exported_kwh === undefined ? blank("medium") : cell(amount(row.exported_kwh), row.complete, "medium"),
-            cell(amount(row.previous.kwh), row.previous.complete, "wide"),
+            previousCell(row),
             el("td", { class: "n muted" }, (!row.isRest && changeChip(report, row)) || nothing),
             row.isRest ? blank("wide") : cell(amount(row.base_load_kw), true, "wide"),
             row.isRest ? blank("medium") : cell(amount(row.peak?.kw), row.peak?.complete, "medium"),
@@ -225,7 +261,8 @@ export function meterTable(report, title) {
     const table = el("table", { class: "meters" }, el("thead", {}, head), el("tbody", {}, ...body));
     const notes = [
         rows.length > 1 && "A meter includes the meters under it.",
-        report.ongoing && "The change compares the same part of both periods.",
+        report.ongoing && report.nodes[0].compared &&
+        `The previous period counts up to ${timeName(report.previous.compared_until)}. The change compares the same part of both periods.`,
         report.currency && rows.length > 1 &&
         "Only the whole building has standing and demand charges, and a sub-meter earns no export credit.",
         table.querySelector("abbr") && "* Readings are missing, in doubt or too far apart.",

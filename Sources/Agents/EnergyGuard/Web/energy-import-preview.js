@@ -69,14 +69,25 @@ function choiceButtons(choices, choose) {
     );
 }
 
-/** The nodes that show the response of `POST /imports/preview`. Each unused column gets a button, which calls `choose`. */
+/** Only the first question is shown, because its answer may change the others. The browser's zone is a likely answer. */
+function questionNode({ text, choices }, choose) {
+    const zone = Intl.DateTimeFormat().resolvedOptions().timeZone;
+    const asksForZone = choices[0].option === "time-zone" && zone !== "UTC";
+    const offered = asksForZone ? [{ option: "time-zone", value: zone, meaning: "the zone of this computer" }, ...choices] : choices;
+    return note("warn question", el("p", {}, `${text} Answer this before the import:`), choiceButtons(offered, choose));
+}
+
+/** The nodes that show the response of `POST /imports/preview`. Each answer and unused column gets a button, which calls `choose`. */
 export function previewNodes(summary, choose) {
     const further = summary.floors.length - FLOORS_MAX;
+    const questions = summary.questions ?? [];
+    const warnings = summary.warnings.filter((warning) => !questions.some(({ text }) => warning.startsWith(text)));
     return [
+        questions.length > 0 ? questionNode(questions[0], choose) : null,
         el("h3", {}, "How the file was read"),
         bullets(summary.understood),
-        summary.warnings.length > 0 ? note("warn", bullets(summary.warnings)) : null,
-        summary.unused?.length > 0
+        warnings.length > 0 ? note("warn", bullets(warnings)) : null,
+        summary.unused?.length > 0 && questions.length === 0
             ? note("", el("p", {}, "Take the consumption from another column:"), choiceButtons(summary.unused, choose))
             : null,
         ...summary.floors.slice(0, FLOORS_MAX).flatMap((floor) => [

@@ -140,7 +140,7 @@ export function mount(element) {
         show([working(`Reading ${file.name}…`)]);
         try {
             const summary = await upload("POST", "/imports/preview", {}, signal);
-            if (!signal.aborted) show(previewNodes(summary, decide), true);
+            if (!signal.aborted) show(previewNodes(summary, decide), !summary.questions?.length);
         } catch (problem) {
             if (!signal.aborted) show([refusalNode(problem, decide)]);
         }
@@ -191,7 +191,7 @@ export function mount(element) {
     }
 
     function showPage(page) {
-        form.elements["time-zone"].defaultValue = page.time_zone;
+        form.elements["time-zone"].placeholder = page.time_zone;
         const running = page.items.find((item) => item.state === "publishing" && item.name === file?.name);
         if (isImporting && running) Object.assign(result.querySelector("progress"), { max: running.readings, value: running.published });
     }

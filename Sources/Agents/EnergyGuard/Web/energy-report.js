@@ -7,7 +7,8 @@ import { reviewSection } from "./energy-review.js";
 import { EnergyBars } from "./energy-bars.js";
 import { loadOutline, selectedPart } from "./energy-building.js";
 import { dateName, monthStart, rangeAround, rangeName, timeName } from "./energy-dates.js";
-import { costTable, gapNotes, getBuilding, keyFigures, meterTable, nodeName } from "./energy-figures.js";
+import { costTable, gapNotes, keyFigures, meterTable, nodeName } from "./energy-figures.js";
+import { loadReport } from "./energy-reports.js";
 import { currentView } from "./energy-tabs.js";
 import { chosen, go, navigates, navigation } from "./energy-view.js";
 import { showWaste } from "./energy-waste.js";
@@ -34,7 +35,7 @@ export class MonthlyReport {
             const months = monthsOf(outline);
             const ended = months.find((first) => first < monthStart(outline.today));
             const month = chosen("month") ?? (ended ?? months[0]).slice(0, 7);
-            const report = await getBuilding("/report", { ...selectedPart(), from: `${month}-01`, by: "day" });
+            const report = await loadReport(selectedPart(), { from: `${month}-01`, by: "day" });
             if (address !== location.search) return;
             byId("report-month").replaceChildren(
                 ...months.map((first) => el("option", { value: first.slice(0, 7) }, dateName(first, "month"))),
@@ -69,7 +70,7 @@ export class MonthlyReport {
         );
         this.#bars = this.#Chart && new EnergyBars(this.#Chart, chart);
         this.#bars?.show(report);
-        showWaste(byId("report-waste"), report, selectedPart());
+        showWaste(byId("report-waste"), report, selectedPart(), outline);
         setData(document.body, "report", report.from.slice(0, 7));
     }
 }

@@ -3,22 +3,59 @@ import DroneDispatchRules
 import Tables
 
 /// Proposes columns by their values and their order, for a refusal to offer. A file is never read by such a guess.
-enum ColumnGuess {
-    /// Returns `FIELD=COLUMN` for each field, with the placeholder `NAME` where no column fits.
-    static func pairs(for missing: [OrderField], in table: Table, excluding taken: Set<Int>) -> [String] {
-        var free = table.columns.filter { !taken.contains($0.index) && !$0.values.isEmpty && !$0.name.isEmpty }
+struct ColumnGuess {
+    private static let (origin, destination): ([OrderField], [OrderField]) = (
+        [.originLat, .originLon], [.destinationLat, .destinationLon]
+    )
+
+    /// `FIELD=COLUMN` for each field, with the placeholder `NAME` where no column fits.
+    let pairs: [String]
+    /// Whether each row has one place. It is offered as the destination, and the origin needs its flag.
+    let hasOnePlace: Bool
+
+    init(_ missing: [OrderField], in table: Table, beside chosen: [OrderField: [TableColumn]], origin: GeoPoint?) {
+        let taken = Set(chosen.values.joined().map(\.index))
+        let named = table.columns.filter { !taken.contains($0.index) && !$0.values.isEmpty && !$0.name.isEmpty }
         var fields = missing
-        if free.contains(where: { fits(.origin, $0) }) {
-            fields.replace([.originLat, .originLon], with: [.origin])
-            fields.replace([.destinationLat, .destinationLon], with: [.destination])
+        if named.contains(where: { Self.fits(.origin, $0) }) {
+            fields.replace(Self.origin, with: [.origin])
+            fields.replace(Self.destination, with: [.destination])
         }
-        return fields.map { field in
-            let fitting = free.filter { fits(field, $0) }
+        var (free, found) = (named, chosen.compactMapValues(\.first))
+        for field in fields {
+            let other = Self.counterpart(of: field).flatMap { found[$0] }.flatMap { Self.numbers(in: $0).first }
+            let known = other ?? [.destinationLat: origin?.latitude, .destinationLon: origin?.longitude][field] ?? nil
+            let fitting = free.filter { column in
+                Self.fits(field, column) && known.map { abs(Self.numbers(in: column)[0] - $0) < 1 } != false
+            }
             // Whole numbers may be ids or quantities, and ids usually come first.
-            let column = field == .weight ? fitting.first { $0.wholeRange == nil } ?? fitting.last : fitting.first
+            let column =
+                field == .weight
+                ? fitting.first { $0.wholeRange == nil } ?? fitting.last
+                : fitting.first {
+                    OrderLabel($0.name)?.bareCoordinate.map { [field, Self.counterpart(of: field)].contains($0) }
+                        == true
+                } ?? fitting.first
             free.removeAll { $0.index == column?.index }
-            return "\(field.rawValue)=\(column?.name ?? "NAME")"
+            found[field] = column
         }
+        hasOnePlace =
+            (Self.origin + Self.destination).allSatisfy(fields.contains) && Self.origin.allSatisfy { found[$0] != nil }
+            && Self.destination.contains { found[$0] == nil }
+        if hasOnePlace {
+            fields.removeAll(where: Self.origin.contains)
+            for (from, to) in zip(Self.origin, Self.destination) { found[to] = found[from] }
+        }
+        pairs = fields.map { "\($0.rawValue)=\(found[$0]?.name ?? "NAME")" }
+    }
+
+    /// The same coordinate of the other place.
+    private static func counterpart(of field: OrderField) -> OrderField? {
+        zip(origin + destination, destination + origin).first { $0.0 == field }?.1
+    }
+
+    private static func numbers(in column: TableColumn) -> [Double] {
+        column.values.compactMap { NumberText($0)?.value(column.verdict.marks) }
     }
 
     private static func fits(_ field: OrderField, _ column: TableColumn) -> Bool {
@@ -26,7 +63,7 @@ enum ColumnGuess {
         if [.origin, .destination].contains(field) {
             return column.numbers == 0 && column.values.allSatisfy { OrderTable.place(inCell: $0)?.isValid == true }
         }
-        let numbers = column.values.compactMap { NumberText($0)?.value(column.verdict.marks) }
+        let numbers = numbers(in: column)
         guard numbers.count == column.values.count else { return false }
         // Brackets may name a unit that would be misread as kilograms.
         if field == .weight { return numbers.allSatisfy { $0 > 0 } && !column.name.contains { "([".contains($0) } }

@@ -7,7 +7,7 @@ struct OrderColumns: Sendable {
     private static let basic: [OrderField] = [.time, .originLat, .originLon, .destinationLat, .destinationLon, .weight]
 
     /// One column each. Times may have a date and a time of day, and a qualifier has all columns that are named like it.
-    private var chosen: [OrderField: [TableColumn]] = [:]
+    private(set) var chosen: [OrderField: [TableColumn]] = [:]
     /// The units that the user gave after the names.
     private(set) var units: [OrderField: String] = [:]
     /// Whether the table has the six basic columns under their documented names.
@@ -20,19 +20,22 @@ struct OrderColumns: Sendable {
         let taken = indices
         let free = Dictionary(
             grouping: table.columns.filter { !taken.contains($0.index) }, by: OrderField.init(qualifying:))
-        let candidates = free[nil, default: []].compactMap(Candidate.init)
+        let candidates = free[nil, default: []].compactMap { Candidate($0, hasOrigin: options.origin != nil) }
         for field in OrderField.allCases where chosen[field] == nil {
             let named = try choose(among: candidates.filter { $0.field == field }, options: options)
             chosen[field] = free[field] ?? named
         }
         // Shops export grams beside the unit in which they display them.
         if weightUnit != nil, options.columns[.weightUnit] == nil { chosen[.weightUnit] = [] }
+        let takesOrigin = options.origin != nil && (self[.originLat] + self[.originLon]).isEmpty
         let places: [OrderField] =
-            (self[.origin].isEmpty ? [.originLat, .originLon] : [])
+            (self[.origin].isEmpty && !takesOrigin ? [.originLat, .originLon] : [])
             + (self[.destination].isEmpty ? [.destinationLat, .destinationLon] : [])
         let missing = (places + (options.weightKg == nil ? [.weight] : [])).filter { self[$0].isEmpty }
         guard !missing.isEmpty else { return }
-        let offer = options.offer(ColumnGuess.pairs(for: missing, in: table, excluding: indices))
+        let guess = ColumnGuess(missing, in: table, beside: chosen, origin: options.origin)
+        let offer =
+            options.offer(guess.pairs) + (guess.hasOnePlace ? " \(options.flag(.origin)) LATITUDE,LONGITUDE" : "")
         let weight =
             missing.last == .weight
             ? ", or give all orders one weight in kg with \(options.flag(.weight))" : ""
@@ -88,8 +91,10 @@ struct OrderColumns: Sendable {
         /// 0 for the documented name.
         let rank: Int
 
-        init?(_ column: TableColumn) {
-            guard let found = OrderLabel(column.name)?.field(of: column) else { return nil }
+        init?(_ column: TableColumn, hasOrigin: Bool) {
+            let label = OrderLabel(column.name)
+            let bare = hasOrigin ? label?.bareCoordinate.map { (field: $0, rank: 2) } : nil
+            guard let found = label?.field(of: column) ?? bare else { return nil }
             // An empty column of time slots must not hide the column of their days.
             guard found.field != .window || column.filled > 0 else { return nil }
             (self.column, field) = (column, found.field)

@@ -10,7 +10,7 @@ package struct OrderFileOptions: Sendable {
     /// The flags of `stormo deliveries import`. Those of `order-gen` have the prefix `replay-`.
     package enum Name: String, CaseIterable, Sendable {
         case timeZone = "time-zone"
-        case dates, decimal, sheet, columns, priorities, weight
+        case dates, decimal, sheet, columns, priorities, weight, origin
 
         var help: String {
             switch self {
@@ -23,6 +23,7 @@ package struct OrderFileOptions: Sendable {
                     + OrderField.allCases.map(\.rawValue).joined(separator: ", ") + "."
             case .priorities: "The order file's own priorities, as in 1=urgent,2=high,3=normal."
             case .weight: "Weight in kg of the orders for which the order file gives none."
+            case .origin: "Origin of the orders for which the order file gives none, as in 41.9,12.48."
             }
         }
     }
@@ -33,6 +34,7 @@ package struct OrderFileOptions: Sendable {
     private(set) var decimal: NumberText.Marks?
     private(set) var sheet: String?
     private(set) var weightKg: Double?
+    private(set) var origin: GeoPoint?
     /// The text after `=`: `NAME`, `NAME:UNIT`, `NAME+NAME` or `none`.
     private(set) var columns: [OrderField: String] = [:]
     /// By the cell's text, in the form of `Words.folded`.
@@ -59,6 +61,9 @@ package struct OrderFileOptions: Sendable {
         let heaviestKg = FleetSettings().heaviestPayloadKg
         weightKg = try parse(.weight, "kilograms above 0 and at most \(heaviestKg), as in 0.5") {
             Double($0).flatMap { $0 > 0 && $0 <= heaviestKg ? $0 : nil }
+        }
+        origin = try parse(.origin, "a latitude and a longitude, as in 41.9,12.48") {
+            OrderTable.place(inCell: $0).flatMap { $0.isValid ? $0 : nil }
         }
         let fields = OrderField.allCases.map(\.rawValue).joined(separator: ", ")
         columns =

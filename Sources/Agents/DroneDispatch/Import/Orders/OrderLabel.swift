@@ -138,6 +138,12 @@ struct OrderLabel {
             ? cell.contains("°") || Words(cell).has("deg* grad*") : has(.weight) && WeightUnit(cell) != nil
     }
 
+    /// The field of a bare latitude or longitude in a file whose origin a flag gives.
+    var bareCoordinate: OrderField? {
+        guard has(.latitude) != has(.longitude), isOrigin == nil else { return nil }
+        return has(.latitude) ? .destinationLat : .destinationLon
+    }
+
     /// Whether the label names the origin or the destination; nil for neither or both.
     var isOrigin: Bool? {
         let (origin, destination) = has(.origin, .destination) ? (Meaning.origin, Meaning.destination) : (.start, .end)

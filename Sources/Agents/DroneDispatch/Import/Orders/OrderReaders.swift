@@ -17,7 +17,7 @@ struct ReplayReader {
         self.table = table
         times = try OrderTimes(table.table, columns: table.columns, options: table.options)
         guard let field = [OrderField.time, .earliest].first(where: { !table.columns[$0].isEmpty }) else {
-            let pairs = ColumnGuess.pairs(for: [.time], in: table.table, excluding: table.columns.indices)
+            let pairs = ColumnGuess([.time], in: table.table, beside: table.columns.chosen, origin: nil).pairs
             throw FileProblem(
                 "has no column for time: name it with \(table.options.offer(pairs)), or place all orders at "
                     + "once with `stormo deliveries import`")

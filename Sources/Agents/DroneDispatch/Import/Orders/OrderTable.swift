@@ -36,12 +36,21 @@ struct OrderTable: Sendable {
             + (options.weightKg.map { ["\($0) kg for each order without a weight"] } ?? [])
         return ["\(table.format), rows: \(table.rowCount), \(weights.joined(separator: ", "))"]
             + columns.summary(of: table)
+            + [options.origin.map { "\($0.latitude),\($0.longitude) is the origin of each order without one" }]
+            .compactMap(\.self)
             + [timeDoubt.map { "times are read as seconds; \($0)" }, cut].compactMap(\.self)
     }
 
     func demand(in row: TableRow) throws(FileProblem) -> DeliveryDemand {
-        DeliveryDemand(
-            origin: try place(.origin, .originLat, .originLon, in: row),
+        let hasOrigin = [OrderField.origin, .originLat, .originLon].contains { !text($0, in: row).isEmpty }
+        let origin: GeoPoint
+        if let given = options.origin, !hasOrigin {
+            origin = given
+        } else {
+            origin = try place(.origin, .originLat, .originLon, in: row)
+        }
+        return DeliveryDemand(
+            origin: origin,
             destination: try place(.destination, .destinationLat, .destinationLon, in: row),
             weightKg: try kilograms(in: row))
     }

@@ -48,6 +48,7 @@ struct TimeLayout {
         let stated = isDaily ? nil : Self.statedZone(of: start, in: table, given: zone)
         zone = stated ?? zone
         isZoneInFile = stated != nil || Self.isAbsolute(start)
+        if !isZoneInFile, !isDaily { findings.askForZone(unlessGivenIn: options) }
         let clock =
             Self.isAbsolute(start) && stated == nil
             ? "with their own offset from UTC" : "in \(zone.name)\(stated == nil ? "" : ", as the file says")"

@@ -41,18 +41,43 @@ struct Candidate {
             && !Words(channel.name).has(MeterVocabulary.consumed)
     }
 
+    /// Whether a power may be the means of intervals: their lengths are stated, or the rows keep to a grid of minutes.
+    var isLoadProfile: Bool {
+        guard meaning.form != .instantPower, hasEnergy, let span = traits.span else { return false }
+        return !traits.lengthsMs.isEmpty
+            || traits.isRegular
+                && [traits.stepMs ?? 1, span.lowerBound, span.upperBound].allSatisfy { $0 % 60_000 == 0 }
+    }
+
     /// The flag that makes it the consumption.
     var consumptionFlag: MeterFileOptions.Name {
         meaning.quantity == .power ? .power : energyForm == .usage ? .usage : .energy
     }
 
+    /// How the values would be read as the consumption.
+    var likelyForm: ChannelMeaning.Form { meaning.quantity == .power ? .meanPower : energyForm ?? .usage }
+
     /// The mean power in the unit of the values.
-    var meanRate: Double { traits.meanRate(as: meaning.quantity == .power ? .meanPower : energyForm ?? .usage) }
+    var meanRate: Double { traits.meanRate(as: likelyForm) }
 }
 
 extension [Candidate] {
     /// The channels in a sentence.
     var names: String { count > 8 ? map(\.channel.name).cited : map(\.name).joined(separator: " + ") }
+
+    /// Their energy in a few words. `unit` is that of the channels that state none.
+    func total(as form: ChannelMeaning.Form, in unit: MeterUnit? = nil) -> String {
+        let kwh = reduce(0) { $0 + $1.traits.total(as: form) / (($1.statedUnit ?? unit)?.divisor ?? 1) }
+        return "about \(kwh.thousandths) kWh"
+    }
+
+    /// The choice that makes these columns the consumption in a form, with their total.
+    func choice(as form: ChannelMeaning.Form, in unit: MeterUnit? = nil) -> MeterFileRefusal.Choice {
+        let flags: [ChannelMeaning.Form: MeterFileOptions.Name] = [
+            .usage: .usage, .meanPower: .meanPower, .instantPower: .power,
+        ]
+        return .init(flags[form] ?? .energy, flagValue ?? "", total(as: form, in: unit))
+    }
 
     /// The value of a flag that names these columns; nil where they are not columns.
     var flagValue: String? {

@@ -22,6 +22,16 @@ struct IntervalRule {
         return stepMs >= (main[0].channel.flag == nil ? 60_000 : 900_000) && stampsByPattern(stepMs: stepMs) != nil
     }
 
+    /// Asks about samples that lie on a grid of minutes, as the means of a load profile do.
+    func askWhetherSamplesAreMeans(_ findings: inout Findings) {
+        guard main[0].channel.flag == nil, main[0].isLoadProfile, !recording.holdsSamples, let stepMs = traits.stepMs,
+            main.flagValue != nil
+        else { return }
+        findings.ask(
+            "Nothing shows whether \(main.names) holds samples or the means of intervals. They are taken as samples.",
+            [.init(.power, main.flagValue ?? "", "samples")] + stampsChoices(stepMs: stepMs))
+    }
+
     func intervals(findings: inout Findings) throws(MeterFileRefusal) -> IntervalCutter.Rule {
         if statesLengths { return try stated(&findings) }
         guard let stepMs = options.everyMs ?? traits.stepMs else {
@@ -44,23 +54,27 @@ struct IntervalRule {
                 length: .calendar(period),
                 stamps: options.stamps ?? recording.stamps ?? (traits.stampsLastMoments ? .end : .start))
         }
-        let known = options.stamps ?? recording.stamps ?? stampsByPattern(stepMs: stepMs)
-        let length = Quantity.durationText(UInt64(stepMs))
-        if known == nil {
-            guard stepMs < 900_000 || main[0].channel.flag != nil else {
-                throw MeterFileRefusal(
-                    "nothing shows whether a time is the start or the end of its \(length)",
-                    [.init(.stamps, "start", ""), .init(.stamps, "end", "")])
+        let (stated, pattern) = (options.stamps ?? recording.stamps, stampsByPattern(stepMs: stepMs))
+        let (stamps, length) = (stated ?? pattern?.stamps ?? .start, Quantity.durationText(UInt64(stepMs)))
+        if stated == nil, pattern?.isProven != true {
+            let doubt = "whether a time is the start or the end of its \(length)"
+            guard pattern != nil || stepMs < 900_000 || main[0].channel.flag != nil else {
+                throw MeterFileRefusal("nothing shows \(doubt)", stampsChoices(stepMs: stepMs))
             }
-            findings.warnings.append(
-                "Nothing shows whether times are starts or ends of intervals. They are taken as starts; --stamps end says otherwise."
-            )
+            findings.ask(
+                "Nothing shows \(doubt). It is taken as the \(stamps.rawValue).", stampsChoices(stepMs: stepMs))
         }
-        let why = options.stamps ?? recording.stamps == nil && known != nil ? ", as the first and last rows show" : ""
+        let why = stated == nil && pattern?.isProven == true ? ", as the first and last rows show" : ""
         findings.understood.append(
-            "Intervals last \(length), and a row's time is the \((known ?? .start).rawValue) of its interval\(why).")
-        return IntervalCutter.Rule(
-            length: options.everyMs == nil ? .usually(stepMs) : .fixed(stepMs), stamps: known ?? .start)
+            "Intervals last \(length), and a row's time is the \(stamps.rawValue) of its interval\(why).")
+        return IntervalCutter.Rule(length: options.everyMs == nil ? .usually(stepMs) : .fixed(stepMs), stamps: stamps)
+    }
+
+    private func stampsChoices(stepMs: Int64) -> [MeterFileRefusal.Choice] {
+        [("start", 0), ("end", stepMs)].map { stamps, earlierMs in
+            let begin = EnergyTime.text((span?.lowerBound ?? 0) - earlierMs, zone: options.zone).prefix(16)
+            return .init(.stamps, stamps, "the first interval begins on \(begin.replacing("T", with: " at "))")
+        }
     }
 
     private func stated(_ findings: inout Findings) throws(MeterFileRefusal) -> IntervalCutter.Rule {
@@ -98,10 +112,11 @@ struct IntervalRule {
             ? period : nil
     }
 
-    /// Exports cover whole days, or at least whole hours. Start times then begin on such a border, and end times finish on one.
-    private func stampsByPattern(stepMs: Int64) -> MeterFileOptions.Stamps? {
+    /// Start times of whole days begin at midnight, and end times finish there. That proves them. One midnight, or whole hours, may be
+    /// chance, and only give the guess that scripts rely on.
+    private func stampsByPattern(stepMs: Int64) -> (stamps: MeterFileOptions.Stamps, isProven: Bool)? {
         guard let span else { return nil }
-        if traits.stampsLastMoments { return .end }
+        if traits.stampsLastMoments { return (.end, true) }
         // One hour east of Greenwich, the starts of the hours of a day of UTC are the ends of those of a local day.
         let isDayOfUTC =
             recording.isInUTC && span.lowerBound % CivilTime.dayMs == 0
@@ -112,16 +127,21 @@ struct IntervalRule {
             let (first, last) = (span.lowerBound, span.upperBound)
             let startsLate = isBorder(first - stepMs) || isBorder(first - (traits.firstStepMs ?? stepMs))
             guard stepMs < periodMs else {
-                return stepMs == CivilTime.dayMs || stepMs == 7 * CivilTime.dayMs ? .start : nil
+                return stepMs == CivilTime.dayMs || stepMs == 7 * CivilTime.dayMs ? (.start, false) : nil
             }
             let (forStart, forEnd) = ([isBorder(first), isBorder(last + stepMs)], [startsLate, isBorder(last)])
-            // One border alone may be chance, unless it is the midnight of a file that covers a day.
             let isOneEnough =
                 zone == options.zone && periodMs == CivilTime.dayMs
                 && (last - first + stepMs >= periodMs || isBorder(first))
-            if forStart == [true, true] || forEnd == [true, true] { return forStart[0] ? .start : .end }
-            if isOneEnough, forStart[0] || forEnd[0] { return forStart[0] ? .start : .end }
-            if isOneEnough, forStart[1] || forEnd[1] { return forStart[1] ? .start : .end }
+            if forStart == [true, true] || forEnd == [true, true] {
+                return (
+                    forStart[0] ? .start : .end,
+                    periodMs == CivilTime.dayMs && (zone == options.zone || recording.isInUTC)
+                )
+            }
+            for edge in 0...1 where isOneEnough && (forStart[edge] || forEnd[edge]) {
+                return (forStart[edge] ? .start : .end, false)
+            }
         }
         return nil
     }

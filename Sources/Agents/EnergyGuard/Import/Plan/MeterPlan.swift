@@ -60,6 +60,8 @@ struct MeterPlan: Sendable {
             roles.energy.isEmpty
             ? (roles.power.isEmpty ? nil : rule.powerIsMean ? .meanPower : .instantPower)
             : try Self.energyForm(of: roles.energy)
+        review.askAboutOtherColumns(than: form, &findings)
+        findings.askForOneRole(in: options)
         let units = try UnitRule(roles: roles, form: form, options: options).defaults(findings: &findings)
         conversion = ReadingBuilder.Conversion(form: form, nominalVoltage: options.nominalVoltage, zone: options.zone)
         (conversion.isExportOnly, conversion.netsPhases) = (roles.isExportOnly, options[.netPhases] != nil)
@@ -70,6 +72,7 @@ struct MeterPlan: Sendable {
         } else if form == .instantPower, !roles.main.allSatisfy(\.traits.isRegular) {
             conversion.samples = .unknown
         }
+        if form == .instantPower { rule.askWhetherSamplesAreMeans(&findings) }
         findings.understood.append(Self.sentence(roles, form: form, unit: units.energy ?? units.power))
         if form == .usage || form == .meanPower {
             try Self.checkTimesAreUnique(roles.main, isExact: true, recording, options)
@@ -97,7 +100,7 @@ struct MeterPlan: Sendable {
             && (roles.energy[0].channel.flag != nil || roles.energy[0].channel.column == "sensore1_kwh")
         try addInputs(roles, units: units)
         Self.describe(roles, hasPower: units.power != nil, isSigned: conversion.isSigned, findings: &findings)
-        try review.checkResult(&findings)
+        try review.checkResult(of: form ?? .usage, in: units.energy ?? units.power, &findings)
     }
 
     /// Beside a block that is never negative, one that is never positive is the export, and one with both signs is net.

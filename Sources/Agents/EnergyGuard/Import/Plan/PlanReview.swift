@@ -2,7 +2,7 @@ import Tables
 
 /// Judges the chosen series by their result, against the other ways to read the file.
 ///
-/// A doubt is a refusal if another reading is plausible and no flag has decided. Otherwise it is a warning.
+/// Unless a flag has decided, a doubt is a question, or a refusal where the chosen reading is implausible.
 struct PlanReview {
     let roles: ChannelRoles
     let recording: Recording
@@ -22,7 +22,7 @@ struct PlanReview {
         return recording.totals.filter { !used.contains($0.name) }
     }
 
-    /// Doubts a column that repeats the totals of another, and one that was chosen although its header names no quantity.
+    /// Doubts a column that repeats the totals of another.
     func checkColumns(_ findings: inout Findings) throws(MeterFileRefusal) {
         findings.unused = unusedTotals.map(\.choice)
         guard !isDecided else { return }
@@ -34,12 +34,36 @@ struct PlanReview {
                     "\(used.name.cited) seems to repeat the totals of \(parts.map(\.name).cited) in each of their rows",
                     (parts + [used]).map { .init(.usage, $0.name, "") })
             }
-            let meaning = ChannelMeaning([used.column.name])
-            let hidden = others.map(\.name).filter(recording.ignoredColumns.contains)
-            guard meaning.quantity == nil, meaning.direction == nil, !hidden.isEmpty else { continue }
-            return findings.warnings.append(
-                "Nothing says that \(used.name.cited) is the consumption, and not \(hidden.cited). --usage or --energy chooses a column."
-            )
+        }
+    }
+
+    /// Asks if another column could be the consumption, and would change the total by over 3 %.
+    func askAboutOtherColumns(than form: ChannelMeaning.Form?, _ findings: inout Findings) {
+        guard !isDecided, !roles.isExportOnly, let form, roles.main.flagValue != nil else { return }
+        // Samples of power need not add up to the energy beside them, but a load profile does, unless it is net of export.
+        let profiles =
+            roles.energy.isEmpty
+            ? [] : [roles.power].filter { $0.first.map { $0.isLoadProfile && !$0.traits.isSigned } == true }
+        let series = rivals.filter { [nil, .imported].contains($0.meaning.direction) }
+            .filter { roles.energy.isEmpty || $0.meaning.quantity != .power || $0.isLoadProfile }
+        let differing = series.filter { !Self.repeats([$0], roles.main) }
+        let arePartsOfMain = differing.count > 1 && Self.repeats(differing, roles.main)
+        let others = (arePartsOfMain ? [] : differing.map { [$0] }) + profiles.filter { !Self.repeats($0, roles.main) }
+        let choices = others.compactMap(choice) + unnamedColumns.map(\.choice)
+        guard !choices.isEmpty else { return }
+        findings.ask(
+            "The consumption is taken from \(roles.main.names), but may be in \(choices.map(\.value).cited).",
+            [roles.main.choice(as: form)] + choices)
+    }
+
+    /// The columns without a telling header. They can rival only a main column that has none either, or has labels that may be theirs.
+    private var unnamedColumns: [ColumnTotal] {
+        let main = roles.main[0].channel
+        let header = ChannelMeaning([main.column ?? ""])
+        let isWeak = header.quantity == nil && header.direction == nil || !main.labels.isEmpty
+        return unusedTotals.filter {
+            recording.ignoredColumns.contains($0.name) && ChannelMeaning([$0.column.name]).mayBeLoad
+                && (isWeak || Words($0.column.name).has(MeterVocabulary.value))
         }
     }
 
@@ -52,7 +76,8 @@ struct PlanReview {
             ![.exported, .generated].contains($0.meaning.direction)
         }
         let choices =
-            others.compactMap(choice) + recording.ignoredColumns.map { MeterFileRefusal.Choice(.usage, $0, "") }
+            others.compactMap { choice(of: [$0]) }
+            + recording.ignoredColumns.map { MeterFileRefusal.Choice(.usage, $0, "") }
         let exports = (roles.exportedEnergy + roles.exportedPower).contains(where: \.hasEnergy)
         // A column with a unit in its header is a meter, which may be idle.
         let isMeter = roles.main.contains { ChannelMeaning.unit(in: $0.channel.column ?? "") != nil }
@@ -68,7 +93,9 @@ struct PlanReview {
     }
 
     /// Doubts a result that leaves energy out, or whose shape contradicts its unit or its direction.
-    func checkResult(_ findings: inout Findings) throws(MeterFileRefusal) {
+    func checkResult(of form: ChannelMeaning.Form, in unit: MeterUnit?, _ findings: inout Findings)
+        throws(MeterFileRefusal)
+    {
         guard let first = roles.main.first else { return }
         if roles.energy.isEmpty, first.traits.isDaily, !isDecided, options.unit == nil,
             !Words(first.channel.name).has(MeterVocabulary.mean)
@@ -76,21 +103,38 @@ struct PlanReview {
             let symbol = first.statedUnit?.symbol ?? "kW"
             let doubt = MeterFileRefusal(
                 "\(first.name) is in \(symbol), but one value for a day or more is usually energy in \(symbol)h",
-                [.init(.unit, symbol + "h", ""), .init(.unit, symbol, "")])
+                [
+                    .init(.unit, symbol + "h", roles.main.total(as: .usage, in: unit)),
+                    .init(.unit, symbol, roles.main.total(as: form, in: unit)),
+                ])
             let texts = recording.titles + [Words(first.channel.name)]
             let speaksOfEnergy = texts.contains { $0.has(MeterVocabulary.energy) || $0.has(MeterVocabulary.consumed) }
             guard !speaksOfEnergy || Words(first.channel.name).has(MeterVocabulary.power) else { throw doubt }
-            findings.warnings.append("\(doubt.reason). It is taken as mean power; --unit \(symbol)h says otherwise.")
+            findings.ask("\(doubt.reason). It is taken as mean power.", doubt.choices)
         }
         if roles.isExportOnly {
             findings.warnings.append("The file has only export, and adds no consumption.")
         } else if roles.main.allSatisfy(\.seemsGenerated) {
+            let text = "\(first.name) is zero in every night, like solar generation. It counts as consumption."
+            if let columns = roles.main.flagValue {
+                findings.ask(text, [roles.main.choice(as: form, in: unit), .init(.export, columns, "no consumption")])
+            } else {
+                findings.warnings.append(text)
+            }
+        }
+        // A load that grows through each day has the same shape as a daily counter.
+        if form == .dailyCounter, !isDecided, roles.main.contains(where: { [nil, .usage].contains($0.meaning.form) }) {
+            findings.ask(
+                "\(roles.main.names) only rises within each day, and is taken as a daily counter.",
+                [form, .usage].map { roles.main.choice(as: $0, in: unit) })
+        }
+        let exports = roles.exportedEnergy.isEmpty ? roles.exportedPower : roles.exportedEnergy
+        let lost = rivals.filter { $0.meaning.direction == .exported && !Self.repeats([$0], exports) }
+        if !lost.isEmpty, options[.export] == nil {
             findings.warnings.append(
-                "\(first.name) is zero in every night, like solar generation. It counts as consumption; --export names it as export."
+                "Not counted, although it looks like export: \(lost.map(\.channel.name).cited). --export names the export."
             )
         }
-        warnOfUnannouncedCounter(&findings)
-        warnOfUnusedEnergy(&findings)
         for part in roles.main + roles.exportedEnergy {
             let (totals, unexplainedLine, shortenedLine) = part.traits.overlaps
             if totals > 0 {
@@ -107,57 +151,31 @@ struct PlanReview {
         }
     }
 
-    /// A load that grows through each day has the same shape as a daily counter.
-    private func warnOfUnannouncedCounter(_ findings: inout Findings) {
-        let counters = roles.energy.filter {
-            $0.energyForm == .dailyCounter && [nil, .usage].contains($0.meaning.form)
+    /// Whether series add up to the energy of the used ones within 3 %, perhaps in another form or unit, or for a shorter time.
+    private static func repeats(_ others: [Candidate], _ used: [Candidate]) -> Bool {
+        func coveredMs(_ parts: [Candidate]) -> Double {
+            let byTariff = parts.allSatisfy { $0.meaning.tariff != nil }
+            return Double(parts.map { $0.traits.coveredMs(as: byTariff ? .register : $0.likelyForm) }.max() ?? 0)
         }
-        guard !counters.isEmpty, !isDecided else { return }
-        findings.warnings.append(
-            "\(counters.names) only rises within each day, and is taken as a daily counter. --usage names it as the energy of each interval."
-        )
+        guard
+            others.contains(where: { other in used.contains { $0.channel.column != other.channel.column } })
+                || others.count > 1
+        else { return false }
+        let (otherMs, usedMs) = (coveredMs(others), coveredMs(used))
+        let stepMs = Double(used.first?.traits.stepMs ?? 0)
+        guard 2 * otherMs > usedMs, 0.97 * otherMs <= usedMs + stepMs else { return false }
+        let usedRate = used.reduce(0) { $0 + $1.meanRate }
+        let rates = [others.map(\.meanRate), others.map { $0.traits.meanRate(as: .meanPower) }].map { $0.reduce(0, +) }
+        return rates.contains { rate in [1, 1e3, 1e-3].contains { abs(rate * $0 - usedRate) <= 0.03 * usedRate } }
     }
 
-    private func warnOfUnusedEnergy(_ findings: inout Findings) {
-        let exports = roles.exportedEnergy.isEmpty ? roles.exportedPower : roles.exportedEnergy
-        let lost = rivals.filter { $0.meaning.direction == .exported && !Self.repeats($0, exports) }
-        if !lost.isEmpty, options[.export] == nil {
-            findings.warnings.append(
-                "Not counted, although it looks like export: \(lost.map(\.channel.name).cited). --export names the export."
-            )
+    private func choice(of parts: [Candidate]) -> MeterFileRefusal.Choice? {
+        let (other, main) = (parts[0], roles.main[0].channel)
+        guard other.channel.column == nil || other.channel.column == main.column else {
+            return parts.choice(as: other.likelyForm)
         }
-        let drawn = rivals.filter {
-            [nil, .imported].contains($0.meaning.direction) && $0.meaning.quantity != .power
-                && !Self.repeats($0, roles.main)
+        return other.channel.labels.first { !main.labels.contains($0) }.map {
+            options.choice(selecting: $0, parts.total(as: other.likelyForm))
         }
-        let arePartsOfMain = drawn.count > 1 && Self.isSameRate(drawn.map(\.meanRate).reduce(0, +), as: roles.main)
-        guard !drawn.isEmpty, !isDecided, !arePartsOfMain else { return }
-        findings.warnings.append(
-            "Not counted, although it looks like energy: \(drawn.map(\.channel.name).cited). --usage, --energy or --select chooses it."
-        )
-    }
-
-    /// Whether a series is the same energy as the used ones, in another form or unit.
-    private static func repeats(_ other: Candidate, _ used: [Candidate]) -> Bool {
-        let isAsLong = used.contains {
-            2 * (other.traits.span?.count ?? 0) > $0.traits.span?.count ?? 0
-                && other.channel.column != $0.channel.column
-        }
-        return isAsLong
-            && [other.meanRate, other.traits.meanRate(as: .meanPower)].contains { isSameRate($0, as: used) }
-    }
-
-    private static func isSameRate(_ rate: Double, as used: [Candidate]) -> Bool {
-        let usedRate = used.map(\.meanRate).reduce(0, +)
-        return [1, 1e3, 1e-3].contains { abs(rate * $0 - usedRate) <= 0.03 * usedRate }
-    }
-
-    private func choice(of other: Candidate) -> MeterFileRefusal.Choice? {
-        guard let column = other.channel.column, column != roles.main[0].channel.column else {
-            return other.channel.labels.first { !roles.main[0].channel.labels.contains($0) }.map {
-                options.choice(selecting: $0)
-            }
-        }
-        return .init(other.meaning.quantity == .power ? .meanPower : other.consumptionFlag, column, "")
     }
 }

@@ -119,10 +119,26 @@ struct SeriesTraits {
         let mean = count == 0 ? 0 : abs(sum) / Double(count)
         switch form {
         case .meanPower, .instantPower: return mean
-        case .usage: return mean * 3_600_000 / Double(lengthsMs.min() ?? stepMs ?? 3_600_000)
+        case .usage: return mean * 3_600_000 / Double(lengthMs)
         case .register, .dailyCounter: return growth.ms == 0 ? 0 : growth.amount * 3_600_000 / Double(growth.ms)
         }
     }
+
+    /// The time that the values cover if they have this form, in milliseconds.
+    func coveredMs(as form: ChannelMeaning.Form) -> Int64 {
+        form == .usage || form == .meanPower ? Int64(count) * lengthMs : Int64(span?.count ?? 0)
+    }
+
+    /// Estimates the energy that was drawn, in the unit of the values or in that unit times hours.
+    func total(as form: ChannelMeaning.Form) -> Double {
+        switch form {
+        case .usage: positiveSum
+        case .meanPower, .instantPower: positiveSum / Double(count) * Double(coveredMs(as: form)) / 3_600_000
+        case .register, .dailyCounter: growth.amount
+        }
+    }
+
+    private var lengthMs: Int64 { lengthsMs.min() ?? stepMs ?? 3_600_000 }
 
     /// Whether a counter that falls between these times may have been reset for a new day. Its row at midnight may still show the old one.
     static func spansMidnight(from earlierMs: Int64, to laterMs: Int64, zone: CivilZone) -> Bool {

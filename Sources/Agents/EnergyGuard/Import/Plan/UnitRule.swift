@@ -136,22 +136,25 @@ struct UnitRule {
         throws(MeterFileRefusal) -> MeterUnit
     {
         let (large, small) = (quantity.units[0], quantity.units[1])
-        func mean(_ unit: MeterUnit) -> String { Self.mean(rate, in: unit) }
         // A flag without a unit has meant kWh or kW in every release.
         let isLarge = roles.main[0].channel.flag != nil || Self.isLargeUnitEvident(rate, of: roles.main, form: form)
         let isSmall = meanVolt.map { $0 < 1_000 && rate * 1_000 / (3 * $0) > Self.plausibleAmp } ?? false
-        guard isLarge || isSmall else {
-            let units =
-                quantity.units
-                + (roles.main[0].meaning.quantity == nil && form == .usage ? MeterUnit.Quantity.power.units : [])
-            throw MeterFileRefusal(
-                "the file does not state the unit of \(roles.main.names)",
-                units.map { .init(.unit, $0.symbol, $0.quantity == quantity ? mean($0) : "") })
+        let doubt = "does not state the unit of \(roles.main.names)"
+        var choices = quantity.units.map {
+            MeterFileRefusal.Choice(.unit, $0.symbol, roles.main.total(as: form ?? .usage, in: $0))
         }
+        // The energy of an interval and its mean power have the same shape.
+        for unit in form == .usage ? MeterUnit.Quantity.power.units : [] {
+            let total = roles.main.total(as: .meanPower, in: unit)
+            if roles.main[0].meaning.quantity == nil, roles.main[0].channel.flag == nil {
+                choices.append(.init(.unit, unit.symbol, total))
+            } else if let columns = roles.main.flagValue {
+                choices.append(.init(.meanPower, "\(columns):\(unit.symbol)", total))
+            }
+        }
+        guard isLarge || isSmall else { throw MeterFileRefusal("the file \(doubt)", choices) }
         let unit = isLarge ? large : small
-        findings.warnings.append(
-            "The file does not state the unit of \(roles.main.names). It is taken as \(unit.symbol), \(mean(unit)); --unit gives another."
-        )
+        findings.ask("The file \(doubt). It is taken as \(unit.symbol), \(Self.mean(rate, in: unit)).", choices)
         return unit
     }
 

@@ -13,6 +13,8 @@ package struct SampleBuilding: Sendable {
     private var registers: [Int: (drawnKwh: Double, exportedKwh: Double)] = [:]
     private var lastMs: Int64
     private var liveRounds = 0
+    /// Three nights of the last week, in which the offices' heating stays on.
+    private let wastedMs: Range<Int64>
 
     /// Continues from the meters' newest readings. Without any, it begins with the month before the previous one, so that the
     /// previous month can be compared too.
@@ -21,6 +23,8 @@ package struct SampleBuilding: Sendable {
         let firstMs = (0..<3).reduce(nowMs + 1) { ms, _ in
             ConsumptionPeriod.month.start(of: ms - 1, zone: settings.zone)
         }
+        let todayMs = ConsumptionPeriod.day.start(of: nowMs, zone: settings.zone)
+        wastedMs = todayMs - 4 * CivilTime.dayMs - CivilTime.dayMs / 2..<todayMs - CivilTime.dayMs - CivilTime.dayMs / 2
         lastMs = latest.map(\.timestampMs).reduce(firstMs - QuarterEnergy.lengthMs, max)
         for reading in latest { registers[reading.piano] = (reading.registerKwh ?? 0, reading.exportedKwh ?? 0) }
     }
@@ -56,6 +60,8 @@ package struct SampleBuilding: Sendable {
         var loadsKw = zip(SampleSite.floors, settings.floorFactors).map { floor, factor in
             (floor: floor, kw: noisy(settings.fullLoadKw * factor * share) + surgeKw(rate: surgeRate(floor)))
         }
+        let hour = CivilTime.weekdayAndHour(localMs: settings.zone.localMs(atMs: ms)).hour
+        if wastedMs.contains(ms), !(7..<20).contains(hour) { loadsKw[1].kw += SampleSite.wasteKw }
         let solarKw = noisy(solarKw(atMs: ms))
         // Lifts and stairwells have no meter of their own.
         let mainKw = loadsKw.reduce(0) { $0 + $1.kw } + noisy(0.5 + 2 * share) - solarKw
@@ -108,6 +114,8 @@ package enum SampleSite {
     fileprivate static let main = 100
     fileprivate static let solar = 101
     fileprivate static let solarPeakKw = 28.0
+    /// It doubles the offices' load at night, and is too little to show on the main meter.
+    fileprivate static let wasteKw = 1.6
     /// A surge of the past lasts a quarter of an hour, so these are rare.
     fileprivate static let pastSurgeRate = 0.002
     /// This round of live readings always has a surge, so that the first alert comes soon.

@@ -226,9 +226,10 @@ struct Importer: Sendable {
 
     private func publish(_ readings: [Reading], revision: String) async throws {
         guard !readings.isEmpty else { return }
-        async let added: Void = retrying { try await history.add(readings, revision: revision) }
-        try await retrying { try await target.evaluate(readings, revision: revision) }
-        try await added
+        try await withThrowingDiscardingTaskGroup { group in
+            group.addTask { try await retrying { try await history.add(readings, revision: revision) } }
+            try await retrying { try await target.evaluate(readings, revision: revision) }
+        }
     }
 
     /// Stores the progress. If the revision was retired meanwhile, it deletes what it has published since, and throws.
