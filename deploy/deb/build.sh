@@ -17,6 +17,7 @@ strip --strip-debug "$root/usr/bin/stormo"
 "$binary" package-pages >> "$root/usr/bin/stormo"
 stormo=$root/usr/bin/stormo
 
+install -m 755 "$deploy/stormo-vault" "$root/usr/bin/stormo-vault"
 install -D -m 640 "$here/stormo.yaml" "$root/etc/stormo/stormo.yaml"
 for unit in "$deploy"/systemd/*.service; do install -D -m 644 "$unit" "$root/lib/systemd/system/$(basename "$unit")"; done
 
@@ -58,10 +59,10 @@ Architecture: $architecture
 Maintainer: Stormo developers <stormo@localhost>
 Installed-Size: $size
 Depends: libc6 (>= $glibc), libgcc-s1, libstdc++6, passwd, ca-certificates, tzdata
-Recommends: libmosquitto1
+Recommends: libmosquitto1, rsync, openssh-client
 Section: database
 Priority: optional
-Description: replicated key-value store and message log
+Description: replicated keys, topics and job queues
  Keys with compare-and-set, locks and watches, and topics with consumer groups,
  on three or more hosts. A write is acknowledged when it is on the disks of a
  majority.

@@ -41,6 +41,8 @@ scripts=$(dirname -- "$(realpath -- "$0")")
 source "$scripts/inventory.sh"
 # shellcheck source=restore.sh
 source "$scripts/restore.sh"
+# shellcheck source=backup.sh
+source "$scripts/backup.sh"
 # shellcheck source=unlisted.sh
 source "$scripts/unlisted.sh"
 [ -z "$only" ] || [[ $only != *' '* && " ${names[*]} " == *" $only "* ]] || fail "$inventory has no host called $only"
@@ -275,7 +277,9 @@ inspect() { # NAME
     ls /var/lib/stormo{,-[0-9]*}/IDENTITY | grep -q . && echo "a node has run"
     sha256sum /etc/stormo/{stormo.yaml,secret,secret.accepted} /etc/stormo/tls/* /etc/default/stormo
     grep -Ev "$2" /etc/stormo/stormo.yaml | sha256sum
-    dpkg-query -W -f "package \${db:Status-Status} \${Version}\n" stormo; true' "$pending" "$startupLines") ||
+    sed "s/^/installed /" "$3"; sha256sum "${@:4}"
+    dpkg-query -W -f "package \${db:Status-Status} \${Version}\n" stormo; true' \
+    "$pending" "$startupLines" "$backupSums" "${backupFiles[@]}") ||
     fail "$1 (${login[$1]}) cannot be reached by ssh, or gives no rights of root; nothing was changed." \
       "If it is lost, write the host that replaces it into the inventory instead"
 }
@@ -332,6 +336,7 @@ updateFiles() { # NAME
   if [ -f "$keep/secret.accepted" ]; then put "$1" "$keep/secret.accepted" /etc/stormo/secret.accepted
   else drop "$1" /etc/stormo/secret.accepted; fi
   for file in ca.crt stormo.key stormo.crt; do put "$1" "$keep/hosts/$1/$file" "/etc/stormo/tls/$file"; done
+  updateBackupFiles "$1"
   [[ " ${changes[*]}" != *" /etc/stormo/secret"* ]] || renewed=1
   [ ${#changes[@]} -gt 0 ] || return 0
   differs=1

@@ -41,7 +41,8 @@ beginRestore() {
   local name
   [ -f "$restoring" ] || refuseData
   isNew=1 differs=1
-  if [ -n "$check" ]; then echo "$backup would be restored"; else printf '%s\n' "$backup" > "$restoring"; fi
+  if [ -n "$check" ]; then echo "$backup would be restored"
+  elif [ ! -f "$restoring" ] || [ -z "$wasRunning$hasData" ]; then printf '%s\n' "$backup" > "$restoring"; fi
   for name in "${names[@]}"; do stopUnlisted "$name" 'until the backup is restored'; done
 }
 
@@ -49,7 +50,8 @@ finishRestore() {
   local deadline=$((SECONDS + 45))
   until { refresh && [ "$health" -lt 2 ]; } || [ $SECONDS -ge $deadline ]; do sleep 1; done
   "$stormo" backup restore "$backup" "${ask[@]}" ||
-    fail "only the nodes run: run this again to go on with the restore, or remove $restoring to use the cluster as it is"
+    fail "only the nodes run: remove the cause above, and run this again. To start afresh with another backup, first run" \
+      "\"systemctl stop 'stormo-*'\" on every host, and move /var/lib/stormo and /var/lib/stormo-N aside"
   rm "$restoring"
   echo "Revoke again every token, user and certificate that was revoked after this backup."
 }

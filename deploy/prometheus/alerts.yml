@@ -141,22 +141,6 @@ groups:
           summary: Retention has deleted unsettled records of queue {{ $labels.queue }}.
           action: Add workers, or keep records longer (`stormo topic alter`).
 
-      - alert: StormoBackupOverdue
-        expr: max(stormo_backup_interval_seconds) unless min(stormo_backup_age_seconds) < 2 * max(stormo_backup_interval_seconds)
-        for: 15m
-        labels: {severity: warning}
-        annotations:
-          summary: Scheduled backups are not being saved.
-          action: Read the log of `stormo backup run` (`journalctl -u stormo-backup`).
-
-      - alert: StormoBackupNotCopied
-        expr: min(stormo_backup_copy_age_seconds) > 2 * max(stormo_backup_interval_seconds)
-        for: 15m
-        labels: {severity: warning}
-        annotations:
-          summary: Backups are not being copied off-site.
-          action: Read the log of `stormo backup run` (`journalctl -u stormo-backup`).
-
       - alert: StormoQueueDeadLetters
         expr: max by (queue) (increase(stormo_queue_dead_letters_total[1h])) > 0
         labels: {severity: warning}

@@ -33,6 +33,7 @@ package struct BackupHealth {
         if status.copyAgeMs != nil, problems.isEmpty || status.errors[.copied] != nil {
             addFinding(of: .copied, in: status, isOverdue: isOverdue(status.copyAgeMs))
         }
+        if status.haveCopiesEnded { notes.append("no backup was copied off-site for over a week") }
         // An error from before the last backup belongs to a schedule that no longer prunes.
         if let error = status.errors[.pruned], error.ageMs <= status.ageMs ?? .max {
             addFinding(of: .pruned, in: status, isOverdue: isOverdue(status.successes[.pruned]?.ageMs))
@@ -56,8 +57,12 @@ package struct BackupHealth {
             let fix = "remove the cause; 'stormo backup run' tries again, and its log has the details \(log)"
             problems.append(Problem(.backupFailing, text, fix: fix))
         } else if isOverdue {
-            let text = "\(state), and 'stormo backup run' reports no error, so it is stopped, stuck or cannot connect"
-            problems.append(Problem(.backupFailing, text, fix: "start it, or read its log \(log)"))
+            let (cause, remedy) =
+                event == .copied
+                ? ("the copy is slow, or the schedule has lost its --then", "check BACKUP_THEN on its host")
+                : ("it is stopped, stuck or cannot connect", "start it")
+            let text = "\(state), and 'stormo backup run' reports no error, so \(cause)"
+            problems.append(Problem(.backupFailing, text, fix: "\(remedy), or read its log \(log)"))
         }
     }
 }

@@ -3,6 +3,9 @@ package import Wire
 
 /// What the nodes of a cluster answer when somebody wants to know how they are.
 package struct ClusterAnswers: Sendable {
+    /// A node that others have not heard for longer is not counted on, in milliseconds: nodes speak several times a second.
+    static let silentMsMax: UInt64 = 2_000
+
     /// The cluster as one node sees it.
     package var cluster: ClusterState
     /// The statistics of every member of the ring, or why it did not give them.
@@ -11,6 +14,8 @@ package struct ClusterAnswers: Sendable {
     package var peers: [NodeID: PeerReport] = [:]
     /// Members that the others call dead and that answer from here: nobody should replace one for a firewall.
     package var reachedFromHere: Set<NodeID> = []
+    /// For each of those, the nodes that it is connected to, and itself. In a split network that is its side.
+    package var farSides: [NodeID: Set<NodeID>] = [:]
     /// What runs on the nodes that answer.
     package var about: [NodeID: About] = [:]
     /// The features of members and connected processes; nil when they were not asked for.
@@ -43,32 +48,38 @@ package struct ClusterAnswers: Sendable {
         self.cluster = cluster
         // Without a ring nobody has anything to say of keys and topics.
         guard cluster.ring != nil else { return }
-        async let statistics = client.statisticsOfNodes()
-        async let peers = Self.peers(client, cluster)
-        async let listed = ClusterContents(from: client, includesGroups: includesGroups)
-        async let restore = try? UnfinishedRestore.backup(in: client)
-        async let restoredTopics = try? client.topicsBeingRestored()
-        async let backups = try? BackupStatus(from: client)
-        async let about = client.fromNodes { client, node throws(ClientError) in try await client.about(node) }
-        async let features = client.features()
-        self.statistics = await statistics
+        let statistics = SideTask { await client.statisticsOfNodes() }
+        let peers = SideTask { await Self.peers(client, cluster.dataNodes.filter { cluster.state(of: $0) == .alive }) }
+        let listed = SideTask { await ClusterContents(from: client, includesGroups: includesGroups) }
+        let restore = SideTask { try? await UnfinishedRestore.backup(in: client) }
+        let restoredTopics = SideTask { try? await client.topicsBeingRestored() }
+        let backups = SideTask { try? await BackupStatus(from: client) }
+        let about = SideTask {
+            await client.fromNodes { client, node throws(ClientError) in try await client.about(node) }
+        }
+        let features = SideTask { await client.features() }
+        self.statistics = await statistics.value
         // A moment without an answer makes a member suspect. One that has answered meanwhile lives.
         let heard = Set(self.statistics.filter { (try? $0.statistics.get()) != nil }.map(\.member.id))
         for index in cluster.members.indices where cluster.members[index].state == .suspect {
             if heard.contains(cluster.members[index].identity.id) { self.cluster.members[index].state = .alive }
         }
-        self.peers = await peers
-        let contents = await listed
+        self.peers = await peers.value
+        let contents = await listed.value
         (topics, queues, groups, lateNodes) = (contents.topics, contents.queues, contents.groups, contents.lateNodes)
         (groupsIdleMs, survivingTopics) = (contents.groupsIdleMs, contents.survivingTopics)
-        unfinishedRestore = await restore
-        topicsBeingRestored = await restoredTopics ?? []
-        self.backups = await backups
-        self.about = await about
-        self.features = await features
+        unfinishedRestore = await restore.value
+        topicsBeingRestored = await restoredTopics.value ?? []
+        self.backups = await backups.value
+        self.about = await about.value
+        self.features = await features.value
         let answering = await client.answeringNodes()
         reachedFromHere = Set(
             cluster.members.filter { $0.state == .dead && answering.contains($0.identity.id) }.map(\.identity.id))
+        for (node, report) in await Self.peers(client, Array(reachedFromHere)) {
+            let connected = report.peers.filter { $0.failure == nil && $0.silentMs < Self.silentMsMax }
+            farSides[node] = Set(connected.map(\.node) + [node])
+        }
     }
 
     /// Asks all nodes, and once more after a second, at most so often, while all that is wrong ends by itself: a moment in which a node
@@ -110,9 +121,9 @@ package struct ClusterAnswers: Sendable {
         statistics.first { $0.member.id == node }.flatMap { try? $0.statistics.get()[statistic] } ?? 0
     }
 
-    private static func peers(_ client: StormoClient, _ cluster: ClusterState) async -> [NodeID: PeerReport] {
+    private static func peers(_ client: StormoClient, _ nodes: [NodeID]) async -> [NodeID: PeerReport] {
         await withTaskGroup(of: (NodeID, PeerReport?).self) { group in
-            for node in cluster.dataNodes where cluster.state(of: node) == .alive {
+            for node in nodes {
                 group.addTask {
                     let report = try? await client.peers(of: node)
                     return (node, report)

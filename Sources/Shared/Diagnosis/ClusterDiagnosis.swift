@@ -4,9 +4,6 @@ import Wire
 
 /// Finds what is wrong with a cluster in what its nodes answer.
 package struct ClusterDiagnosis {
-    /// A node that others have not heard for longer is not counted on, in milliseconds: nodes speak several times a second.
-    private static let silentMsMax: UInt64 = 2_000
-
     private let answers: ClusterAnswers
     private let cluster: ClusterState
     private let members: [RingMember]
@@ -81,7 +78,7 @@ package struct ClusterDiagnosis {
         let reading = Set(ring.members.map(\.id).filter { isWorking($0) && statistic(.recovering, of: $0) == 0 })
         let writing = reading.filter { statistic(.storageReadOnly, of: $0) == 0 }
         for (working, what) in [(reading, "read or written"), (writing, "written")] {
-            let lost = KeysWithoutQuorum(ring, among: working)
+            let lost = KeysWithoutQuorum(ring, among: working, orAmong: Set(answers.farSides.values))
             guard lost.share > 0 else { continue }
             let idle = lost.missing.map { labels[$0] }.sorted()
             return [
@@ -130,13 +127,6 @@ package struct ClusterDiagnosis {
         case .suspect:
             return Problem(.nodeDown, "\(label) does not answer the other nodes", fix: "look at its host and its log")
         case .dead, .left, nil:
-            if let new = reinstalled(member) {
-                return Problem(
-                    .nodeReinstalled,
-                    "\(new.name) (\(new.id)) is new on the host of \(label)",
-                    fix: "run 'stormo ring replace \(name) \(new.name)'"
-                )
-            }
             let address = cluster.members.first { $0.identity.id == member.id }?.identity.address ?? member.address
             if answers.reachedFromHere.contains(member.id) {
                 return Problem(
@@ -144,6 +134,12 @@ package struct ClusterDiagnosis {
                     fix: "check its --advertise address, and the firewalls between the nodes")
             }
             if let problem = oneWay.problem(of: member.id, label: label, address: address) { return problem }
+            let advice = ReplacementAdvice(answers)
+            if let new = reinstalled(member) {
+                return Problem(
+                    .nodeReinstalled, "\(new.name) (\(new.id)) is new on the host of \(label)",
+                    fix: advice.text(for: [member.id], "\(name) \(new.name)"))
+            }
             let what = cluster.state(of: member.id) == .left ? "was stopped" : "is dead"
             if let transition = RingTransition(ring), transition.joining.contains(where: { $0.id == member.id }) {
                 return Problem(
@@ -153,7 +149,8 @@ package struct ClusterDiagnosis {
             return Problem(
                 .nodeDown, "\(label) \(what)",
                 fix:
-                    "\(Problem.start(member)); if it is lost, run 'stormo ring replace \(name) \(replacement(of: member, ring))'"
+                    "\(Problem.start(member)); if it is lost, "
+                    + advice.text(for: [member.id], "\(name) \(replacement(of: member, ring))")
             )
         }
     }
@@ -219,7 +216,7 @@ package struct ClusterDiagnosis {
                     .logConflict,
                     "\(label) keeps committed records that the primary lacks, in \(count) of its partitions",
                     fix:
-                        "its log names them; choose the log that stays: stormo topic elect TOPIC PARTITION --node NODE --unclean"
+                        "its log names them; choose the log that stays, which discards the records that only the others have: stormo topic elect TOPIC PARTITION --node NODE --unclean"
                 )
             }
             return nil
@@ -234,7 +231,7 @@ package struct ClusterDiagnosis {
         guard isAlive(node) else { return false }
         if case .success? = answers.statistics.first(where: { $0.member.id == node })?.statistics { return true }
         return answers.peers.values.flatMap(\.peers).contains {
-            $0.node == node && $0.failure == nil && $0.silentMs < Self.silentMsMax
+            $0.node == node && $0.failure == nil && $0.silentMs < ClusterAnswers.silentMsMax
         }
     }
 

@@ -30,8 +30,10 @@ struct EarlySigns {
 
     private var stuckWork: [Problem] {
         let statistics = answers.statistics.compactMap { try? $0.statistics.get() }
+        // Delayed records wait for the end of a restore, which may also be about to create their topic.
+        let isRestoring = answers.unfinishedRestore != nil || !answers.topicsBeingRestored.isEmpty
         return Problem.stuckTransactions(in: statistics) + Problem.deferredBatches(in: statistics)
-            + Problem.overdueTimers(in: statistics)
+            + (isRestoring ? [] : Problem.overdueTimers(in: statistics))
     }
 
     private func host(of node: String, _ statistics: NodeStatistics) -> [Problem] {

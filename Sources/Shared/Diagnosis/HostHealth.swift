@@ -46,17 +46,20 @@ package struct HostHealth {
         let isReinstalled = cluster.members.contains {
             $0.identity.role == .node && $0.state == .alive && NodeName($0.identity.name).host == host
         }
+        let advice = ReplacementAdvice(answers)
         if isReinstalled {
             return Problem(
                 .nodeReinstalled, "the host \(host) has lost its \(nodes.count) nodes and runs new ones",
-                fix: "when all of them run: stormo ring replace \(host) \(host)")
+                fix: advice.obstacle(for: nodes.map(\.id))
+                    ?? "when all of them run: stormo ring replace \(host) \(host)")
         }
         let state = nodes.allSatisfy { cluster.state(of: $0.id) == .left } ? "was stopped" : "is down"
         let units = nodes.map(Problem.unit).joined(separator: " ")
         return Problem(
             .nodeDown, "the host \(host) \(state), with all its \(nodes.count) nodes",
             fix:
-                "start them again (systemctl restart \(units)); if it is lost, run 'stormo ring replace \(host) NEW-HOST'"
+                "start them again (systemctl restart \(units)); if it is lost, "
+                + advice.text(for: nodes.map(\.id), "\(host) NEW-HOST")
         )
     }
 

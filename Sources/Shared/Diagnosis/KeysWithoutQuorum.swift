@@ -8,9 +8,12 @@ struct KeysWithoutQuorum {
     /// Who keeps them, and does not count.
     let missing: Set<NodeID>
 
-    /// In a ring of which only `nodes` count.
-    init(_ ring: Ring, among nodes: Set<NodeID>) {
-        let segments = ring.segments.filter { $0.replicas.count(where: nodes.contains) < ring.quorum }
+    /// In a ring of which only `nodes` count, and each of the `sides` by itself.
+    init(_ ring: Ring, among nodes: Set<NodeID>, orAmong sides: Set<Set<NodeID>> = []) {
+        let groups = sides.union([nodes])
+        let segments = ring.segments.filter { segment in
+            groups.allSatisfy { segment.replicas.count(where: $0.contains) < ring.quorum }
+        }
         share = segments.reduce(0) { $0 + $1.range.share }
         missing = Set(segments.flatMap(\.replicas)).subtracting(nodes)
     }

@@ -51,10 +51,11 @@ package struct PartitionHealth {
     }
 
     /// The names of whole topics, and `TOPIC/N` for single partitions.
-    private func unavailable(_ found: SurvivingTopics) -> [String] {
+    private func unavailable(_ found: SurvivingTopics, _ farSides: [NodeID: Set<NodeID>]) -> [String] {
         let partly = found.topics.flatMap { topic -> [String] in
-            let lost = topic.partitions.filter {
-                $0.extent == nil || $0.inSync.count(where: isAlive) < needed($0, topic)
+            let lost = topic.partitions.filter { partition in
+                let reached = partition.inSync.count { farSides[partition.primary]?.contains($0) ?? isAlive($0) }
+                return partition.extent == nil || reached < needed(partition, topic)
             }
             return lost.count == topic.partitions.count ? [topic.name] : lost.map { "\(topic.name)/\($0.index)" }
         }
@@ -72,7 +73,7 @@ package struct PartitionHealth {
             let fix =
                 missing.first { !unreached.contains($0.id) }.map { "\(down): \(Problem.start($0))" }
                 ?? (missing.isEmpty ? "ask again in a moment" : "let the other nodes reach \(down)")
-            let lost = answers.survivingTopics.map(unavailable) ?? []
+            let lost = answers.survivingTopics.map { unavailable($0, answers.farSides) } ?? []
             let unknown = Problem(.topicsUnknown, "the topics are not known (\(error))", fix: fix)
             guard !lost.isEmpty else { return [unknown] }
             return [

@@ -19,7 +19,10 @@ package struct QueueHealth {
 
     /// Queues that could not be read get a note, unless the topics are unknown too, which is reported as a problem.
     package init(_ answers: ClusterAnswers) {
-        queues = answers.queues ?? []
+        // A restore attaches queues to their topics last. Until then they look orphaned, and no advice about them holds.
+        queues = (answers.queues ?? []).filter {
+            answers.unfinishedRestore == nil && !answers.topicsBeingRestored.contains($0.configuration.topic)
+        }
         isUnknown = answers.queues == nil && (try? answers.topics.get()) != nil
         // A topic that others share may be compacted for their sake.
         compacted = CompactedQueues(queues.filter(\.configuration.ownsTopic), topics: (try? answers.topics.get()) ?? [])
@@ -27,10 +30,12 @@ package struct QueueHealth {
 
     var problems: [Problem] {
         queues.compactMap { queue in
+            // A restore may have ended between the reads of the queue and of its mark, so this is asked again.
             if queue.isTopicDeleted {
                 return Problem(
                     .queueWithoutTopic, "topic '\(queue.configuration.topic)' of queue '\(queue.name)' was deleted",
-                    fix: "run 'stormo queue delete \(queue.name)', and create the queue again if it is still needed")
+                    fix: "run 'stormo queue delete \(queue.name)', and create the queue again if it is still needed",
+                    isPassing: true)
             }
             let remedy = "add workers, or keep records longer with 'stormo topic alter \(queue.configuration.topic)'"
             if Self.isLosing(queue) {

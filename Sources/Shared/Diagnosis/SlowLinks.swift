@@ -12,12 +12,15 @@ package struct SlowLinks {
     /// Nodes of earlier releases report no round trips.
     package init(_ answers: ClusterAnswers) {
         let nodes = answers.reportingNodes.compactMap { node in
-            node.statistics[.peerRoundTrip].map { (name: node.name, ms: $0) }
+            node.statistics[.peerRoundTrip].map { (name: node.name, ms: $0, isDistant: node.statistics[.distant] == 1) }
         }
         let usualMs = nodes.isEmpty ? 0 : nodes.map(\.ms).sorted()[(nodes.count - 1) / 2]
-        notes = nodes.filter { $0.ms >= max(Self.slowMsMin, Self.factorMin * usualMs) }.map {
+        notes = nodes.filter { $0.isDistant || $0.ms >= max(Self.slowMsMin, Self.factorMin * usualMs) }.map {
             "\($0.name) is behind a slow link: its round trips take \($0.ms) ms, and those of most nodes \(max(usualMs, 1)) ms "
-                + "or less; publishes wait for it while it is in sync"
+                + "or less; "
+                + ($0.isDistant
+                    ? "it gets every write, but publishes wait for it only where the other replicas span no two zones"
+                    : "publishes wait for it while it is in sync")
         }
     }
 }

@@ -1,9 +1,10 @@
 package import StormoClient
 package import Wire
 
-/// The nodes that follow from outside the in-sync sets because their disks are slower. While they keep up, no replica is missing.
+/// The nodes that follow from outside the in-sync sets because their disks are slower or they are distant. While they keep up, no replica is missing.
 package struct TrailingNodes {
     private let trailing: [RingMember]
+    private let distant: [RingMember]
     /// The primaries that report all of their followers as in sync or close behind.
     private let satisfied: Set<NodeID>
 
@@ -13,6 +14,7 @@ package struct TrailingNodes {
             reports.filter { (try? $0.statistics.get())?[statistic] == value }.map(\.member)
         }
         trailing = members(where: .trailing, is: 1)
+        distant = members(where: .distant, is: 1)
         satisfied = Set(members(where: .partitionsUnderReplicated, is: 0).map(\.id))
     }
 
@@ -22,10 +24,10 @@ package struct TrailingNodes {
             || satisfied.contains(partition.primary) && trailing.contains { $0.id == replica }
     }
 
-    /// One sentence for each trailing node.
+    /// One sentence for each slower disk. `SlowLinks` names the distant nodes.
     package func notes(in cluster: ClusterState) -> [String] {
         let labels = NodeLabels(cluster.ringMembers)
-        return trailing.map { labels[$0.id] }.sorted().map {
+        return trailing.filter { !distant.contains($0) }.map { labels[$0.id] }.sorted().map {
             "the disk of \($0) is many times slower than the others: \($0) gets every write, but publishes wait for it only where it is needed"
         }
     }

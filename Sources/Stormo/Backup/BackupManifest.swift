@@ -48,6 +48,8 @@ struct BackupManifest: Codable, Sendable, Hashable {
         var partitions: [Partition]
         /// Of a topic that was itself restored; see `TopicOrigin`.
         var ancestors: [Ancestor]?
+        /// See `SourceTopic.revision`. Releases before 0.7.0 neither write nor read it.
+        var revision: String?
     }
 
     struct Ancestor: Codable, Sendable, Hashable {
@@ -118,9 +120,12 @@ struct BackupManifest: Codable, Sendable, Hashable {
     var partitions: [Partition] { topics.flatMap(\.partitions) }
 
     /// Whether the first two numbers of `version` exceed those of this program. A patch release adds no format.
-    var isOfLaterRelease: Bool {
+    var isOfLaterRelease: Bool { Self.isEarlier(ProgramVersion.text, than: version) }
+
+    /// Compares the first two numbers of two versions.
+    static func isEarlier(_ version: String, than other: String) -> Bool {
         func release(_ text: String) -> [Int] { text.split(separator: ".").prefix(2).compactMap { Int($0) } }
-        return release(ProgramVersion.text).lexicographicallyPrecedes(release(version))
+        return release(version).lexicographicallyPrecedes(release(other))
     }
 
     /// The bytes of the file.
@@ -210,10 +215,16 @@ enum BackupError: Error, Hashable, Sendable, CustomStringConvertible {
     case notEmpty(String)
     /// The cluster has only a part of this backup.
     case unfinished(String)
+    /// The cluster has a part of the backup of this name, which is not the given one.
+    case otherRestore(String)
+    /// The backup revokes the certificates of these.
+    case revokesAccess([String])
     /// The log of a partition is not as the backup needs it.
     case log(String)
     /// The selected part is not in the backup, or the cluster has something in its place.
     case selection(String)
+    /// A client has published to this topic during an unfinished restore.
+    case publishedMeanwhile(String)
     /// One of the cluster's own registers has an unknown format.
     case unreadable(Key)
 
@@ -229,7 +240,7 @@ enum BackupError: Error, Hashable, Sendable, CustomStringConvertible {
             "\(path) holds backups of a cluster that this one was not restored from, such as \(newest.first ?? ""): "
                 + "restore that backup, move those backups away, or share the directory by running 'stormo backup save \(path)' once"
         case .damaged(let file, let found):
-            "\(file) is damaged: \(found); nothing was restored from it: take a new backup, which does not use this file, or another copy"
+            "\(file) is damaged: \(found); nothing was restored from it: use another backup or copy. A new backup does not use this file"
         case .newer(let file, let format):
             "\(file) is of format \(format), made by a newer version of stormo; this one reads up to \(BackupManifest.format): "
                 + "restore with that version"
@@ -237,6 +248,16 @@ enum BackupError: Error, Hashable, Sendable, CustomStringConvertible {
             "\(path) was saved by stormo \(version), and this is \(ProgramVersion.text): restore it with that release or a later one"
         case .unfinished(let name):
             "the restore of backup \(name) was not finished, so the cluster has only a part of it: run 'stormo backup restore DIRECTORY --name \(name)' again"
+        case .otherRestore(let name):
+            "the restore of backup \(name) was not finished, and this is another backup; nothing was written. Restore that one again, or "
+                + "start afresh: stop all nodes, move their data directories aside, and start them again"
+        case .publishedMeanwhile(let topic):
+            "topic '\(topic)' has got records since the restore began, so the saved ones cannot follow. Stop the "
+                + "applications, read those records if you need them, and start afresh: stop all nodes, move their data directories aside, "
+                + "and start them again"
+        case .revokesAccess(let users):
+            "the backup revokes the certificate of \(users.joined(separator: " and of ")); nothing was written. Renew each with "
+                + "'stormo cert renew DIRECTORY', put it in place, and restore again"
         case .notEmpty(let what):
             "\(what): a backup is restored into an empty cluster, so that nothing is overwritten; --prefix, --topic and --queue restore a part of it here"
         case .unreadable(let key):

@@ -18,13 +18,15 @@ struct BackupRun: Sendable {
     let source: any BackupSource
     let writer: PartWriter
     let progress: BackupProgress
+    /// The cluster's time of day, which orders its backups.
+    var nowMs: @Sendable () -> UInt64 = { SystemClock.wallMs }
 
     /// Writes all parts; what is returned says what they are.
     func run(cluster: String) async throws -> BackupManifest {
         // As the newest backup it would take the place of a whole one.
         let unfinished = try await source.value(of: UnfinishedRestore.key)
         if let unfinished { throw BackupError.unfinished(String(decoding: unfinished.value, as: UTF8.self)) }
-        var manifest = BackupManifest(cluster: cluster, version: ProgramVersion.text, startedMs: SystemClock.wallMs)
+        var manifest = BackupManifest(cluster: cluster, version: ProgramVersion.text, startedMs: nowMs())
         let positions = try await positions()
         try await saveKeys(in: &manifest)
         let topics = try await source.topics()
@@ -36,7 +38,7 @@ struct BackupRun: Sendable {
             }
         }
         writer.removeFiles(except: manifest.parts)
-        manifest.finishedMs = SystemClock.wallMs
+        manifest.finishedMs = nowMs()
         return manifest
     }
 
@@ -68,6 +70,12 @@ struct BackupRun: Sendable {
 
     // MARK: Topics
 
+    /// A partition's files in the previous backup.
+    private struct KnownLog: Sendable {
+        let parts: [BackupManifest.LogPart]
+        let mayBeCompacted: Bool
+    }
+
     private func read(_ source: SourceTopic) async throws -> BackupManifest.Topic {
         let topic = source.register
         let id = "\(topic.id)"
@@ -80,7 +88,9 @@ struct BackupRun: Sendable {
                 if index >= Self.partitionsMax, let (done, partition) = try await group.next() {
                     found[done] = partition
                 }
-                let known = before.flatMap { index < $0.partitions.count ? $0.partitions[index] : nil }
+                let known = KnownLog(
+                    parts: before?.partitions.dropFirst(index).first?.parts ?? [],
+                    mayBeCompacted: source.revision == nil || source.revision != before?.revision)
                 group.addTask {
                     let partition = try await read(source, UInt32(index), known)
                     return (index, partition)
@@ -89,12 +99,14 @@ struct BackupRun: Sendable {
             for try await (done, partition) in group { found[done] = partition }
             return found.sorted { $0.key < $1.key }.map(\.value)
         }
-        return BackupManifest.Topic(topic, partitions: partitions)
+        var saved = BackupManifest.Topic(topic, partitions: partitions)
+        saved.revision = source.revision
+        return saved
     }
 
     /// Replicas differ in their last records and in their compaction, so a partition begins again when its log is lost.
     private func read(
-        _ topic: SourceTopic, _ index: UInt32, _ known: BackupManifest.Partition?
+        _ topic: SourceTopic, _ index: UInt32, _ known: KnownLog
     ) async throws -> BackupManifest.Partition {
         let logs = try await topic.logs(index)
         for log in logs.dropLast() {
@@ -104,11 +116,12 @@ struct BackupRun: Sendable {
     }
 
     private func read(
-        _ stored: SourceLog, of topic: TopicRegister, _ index: UInt32, _ known: BackupManifest.Partition?
+        _ stored: SourceLog, of topic: TopicRegister, _ index: UInt32, _ known: KnownLog
     ) async throws -> BackupManifest.Partition {
         let planned = source.plans.batches(for: PartitionID(topic: topic.id, index: index))
         var log = LogParts(firstOffset: stored.offsets.lowerBound, planned: planned, writer: writer, progress: progress)
-        try log.link(try await validParts(known?.parts.filter { $0.end <= planned.searchStart } ?? [], of: stored))
+        let valid = try await validParts(known.parts.filter { $0.end <= planned.searchStart }, of: stored)
+        try log.link(known.mayBeCompacted ? try await unchangedParts(valid, of: stored) : valid)
         while log.end < stored.offsets.upperBound {
             let batches = try await stored.batches(log.end)
             for batch in batches where batch.baseOffset >= log.end && batch.baseOffset < stored.offsets.upperBound {
@@ -135,6 +148,23 @@ struct BackupRun: Sendable {
                 break
             }
             parts.removeLast()
+        }
+        return parts
+    }
+
+    /// The files before the first one that is damaged, or has a batch which the log has in another form.
+    private func unchangedParts(_ parts: [BackupManifest.LogPart], of stored: SourceLog) async throws -> [BackupManifest
+        .LogPart]
+    {
+        var present: ArraySlice<RecordBatch> = []
+        for (index, part) in parts.enumerated() {
+            guard let saved = try? writer.previous?.entry.batches(part.part) else { return Array(parts[..<index]) }
+            for batch in saved where batch.baseOffset >= stored.offsets.lowerBound {
+                if present.isEmpty { present = try await stored.batches(batch.baseOffset)[...] }
+                guard let found = present.popFirst(), found.endOffset == batch.endOffset,
+                    found.checksum == batch.checksum
+                else { return Array(parts[..<index]) }
+            }
         }
         return parts
     }

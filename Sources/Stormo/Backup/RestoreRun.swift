@@ -27,7 +27,7 @@ struct RestoreRun: Sendable {
 
     /// Returns when everything is there. Expired keys are left out.
     mutating func run() async throws {
-        isResumed = try await claim()
+        isResumed = try await RestoreClaim(client: client, entry: entry).acquire()
         try await bring()
         try await CopiedKey(Accounts.key).updateCopies(in: client)
         try await ClusterLineage.store(ClusterLineage.after(restoring: entry.manifest), in: client)
@@ -35,10 +35,15 @@ struct RestoreRun: Sendable {
     }
 
     private func bring() async throws {
-        for topic in entry.manifest.topics {
-            let log = TopicRestore(client: client, entry: entry, saved: topic, name: topic.name, progress: progress)
-            try await log.appendRecords(to: try await log.create())
+        let logs = entry.manifest.topics.map {
+            TopicRestore(client: client, entry: entry, saved: $0, name: $0.name, progress: progress)
         }
+        // Such a record has taken the offset of a saved one.
+        for log in logs where isResumed {
+            let topic = try await log.create()
+            if try await log.hasOtherRecords(in: topic) { throw BackupError.publishedMeanwhile(log.name) }
+        }
+        for log in logs { try await log.appendRecords(to: try await log.create()) }
         let delays = try SavedDelays(in: entry, for: client)
         let times = SavedTimes(in: entry.manifest, for: client)
         let keys = try SavedKeys(in: entry)
@@ -55,17 +60,6 @@ struct RestoreRun: Sendable {
         for topic in entry.manifest.topics {
             try await BackupRetry.run { try await client.startRetention(ofRestoredTopic: topic.name) }
         }
-    }
-
-    /// Makes sure that nothing can be overwritten; says whether this goes on with a run that was interrupted.
-    private func claim() async throws -> Bool {
-        if let unfinished = try await UnfinishedRestore.backup(in: client) {
-            guard unfinished != entry.name else { return true }
-            throw BackupError.unfinished(unfinished)
-        }
-        if let data = try await client.exampleOfData() { throw BackupError.notEmpty("the cluster has \(data)") }
-        try await client.put(UnfinishedRestore.key, Array(entry.name.utf8))
-        return false
     }
 
     private func restore(_ items: [KeyPart.Item]) async throws {

@@ -44,25 +44,3 @@ tests:
             exp_annotations:
               summary: The clocks of most hosts have leapt ahead, and dated timers will follow them.
               action: Set them right at once, or run `stormo clock confirm` if they are.
-
-  - name: a backup is overdue after two intervals
-    interval: 1m
-    input_series:
-      - {series: 'stormo_backup_interval_seconds{instance="g1"}', values: 600x60}
-      - {series: 'stormo_backup_age_seconds{instance="g1"}', values: 0+60x60}
-    alert_rule_test:
-      - {eval_time: 30m, alertname: StormoBackupOverdue, exp_alerts: []}
-      - eval_time: 40m
-        alertname: StormoBackupOverdue
-        exp_alerts: &overdue
-          - exp_labels: {severity: warning}
-            exp_annotations:
-              summary: Scheduled backups are not being saved.
-              action: Read the log of `stormo backup run` (`journalctl -u stormo-backup`).
-
-  - name: a schedule that has never saved is overdue
-    interval: 1m
-    input_series:
-      - {series: 'stormo_backup_interval_seconds{instance="g1"}', values: 3600x20}
-    alert_rule_test:
-      - {eval_time: 20m, alertname: StormoBackupOverdue, exp_alerts: *overdue}

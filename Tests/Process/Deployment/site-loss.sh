@@ -1,15 +1,17 @@
 #!/bin/bash
-# Loses a site during a copy, and brings it back with the commands of docs/operations/site-loss.md. It needs root.
+# Lets copies fail in several ways, loses a site during one, and brings it back with the commands of
+# docs/operations/site-loss.md. It needs root.
 #
 #     site-loss.sh PROGRAM NEW-DIRECTORY
 #
-# Hosts 1 to 3 are the first site, 4 is the vault, and 5 to 7 are the second site. All share the directory and a network of their own.
+# Hosts 1 to 3 are the first site, 4 is the vault, 5 to 7 are the second site, and 8 replaces the backup host. All share the directory
+# and a network of their own.
 #
 # shellcheck disable=SC2016  # The hosts expand their scripts.
 set -Eeuo pipefail
 [ $$ = 1 ] || exec unshare --net --pid --mount-proc --kill-child "$0" "$@"
 trap 'echo "line $LINENO has failed: $BASH_COMMAND" >&2' ERR
-project=$(realpath "$(dirname "$0")/../../..") net=192.0.2.1
+project=$(realpath "$(dirname "$0")/../../..") net=192.0.2.1 saver=3
 STORMO=$(realpath "$1")
 mkdir "$2" && cd "$2"
 export STORMO PATH=$PATH:/usr/sbin XDG_CONFIG_HOME=$PWD NO_PROXY='*' no_proxy='*'
@@ -22,16 +24,16 @@ on() { # HOST SCRIPT
 }
 
 await() {
-  local deadline=$((SECONDS + 180))
+  local deadline=$((SECONDS + 240))
   until "$@" > /dev/null 2>&1; do
-    [ $SECONDS -lt $deadline ] || { echo "waited in vain for $*" >&2; on 3 'tail /var/log/stormo-backup.log'; return 1; }
+    [ $SECONDS -lt $deadline ] || { echo "waited in vain for $*" >&2; on $saver 'tail /var/log/stormo-backup.log'; return 1; }
     sleep 0.3
   done
 }
 
 manual() { # TEXT: prints the block of commands that has it, with this drill's names
   awk -v RS= -v text="$1" '/^    / && index($0, text) { print; exit }' "$project"/docs/operations/{site-loss,console}.md |
-    sed "s|s3:s3.example.org/stormo|sftp:vault@${net}4:/var/restic|; s|vault.example.org|${net}4|; s|CLUSTER-ID|\$(ls /var/vault)|"
+    sed "s|s3:s3.example.org/stormo|sftp:vault@${net}4:/var/restic|; s|vault.example.org|${net}4|; s|CLUSTER-ID|\$(cat id)|"
 }
 
 list() { # FIRST-HOST WORDS…: writes the inventory, with the words of each host
@@ -55,45 +57,114 @@ startHosts() {
   mount -t tmpfs tmpfs /run
   ip link set lo up && ip link add site up type bridge && ip address add "$net/24" dev site
   ssh-keygen -q -t ed25519 -N '' -f key
-  for host in 1 2 3 4 5 6 7; do
+  for host in 1 2 3 4 5 6 7 8; do
     ip netns add "h$host" && ip link add "v$host" up master site type veth peer eth0 netns "h$host"
     ip -n "h$host" -batch - <<< "link set lo up"$'\n'"link set eth0 up"$'\n'"address add $net$host/24 dev eth0"
     ip netns exec "h$host" "$project/Tests/Process/ProcessTests/Hosts/host.sh" "$PWD/host$host" key.pub > "host$host.log" 2>&1 &
   done
   "$project/deploy/deb/build.sh" "$STORMO" 1.0.0 .
-  for host in 1 2 3 4 5 6 7; do await on $host true; done
+  for host in 1 2 3 4 5 6 7 8; do await on $host true; done
   list 1 'node gateway' node 'node backup'
   installs 0 '3 of 3 nodes alive'
   useHost 1
 }
 
-# The service runs both of the manual's commands after each backup.
-connectVault() {
-  local access='install -D -m 600 -t /etc/stormo vault.key vault.hosts; install -m 600 settings /etc/default/stormo-backup
-    printf "IdentityFile /etc/stormo/vault.key\nUserKnownHostsFile /etc/stormo/vault.hosts\n" > /etc/ssh/ssh_config'
+# The files are put on the host by hand.
+createVault() {
+  local host access='install -D -m 600 -t /etc/stormo vault.key vault.hosts'
   ssh-keygen -q -t ed25519 -N '' -f vault.key
   ssh-keyscan -t ed25519 "${net}4" > vault.hosts
-  on 4 'useradd -d /var/vault -p "*" vault; install -d -o vault /var/vault /var/restic
+  for host in 3 4 7 8; do
+    on $host 'printf "IdentityFile /etc/stormo/vault.key\nUserKnownHostsFile /etc/stormo/vault.hosts\n" > /etc/ssh/ssh_config'
+  done
+  on 4 'useradd -d /var/vault -p "*" vault; install -d -o vault /var/vault /var/restic /var/trial
     install -m 644 vault.key.pub /etc/ssh/keys/vault; chmod 755 /etc/ssh/keys'
+  on 4 "$access; ln -s $project/deploy/stormo-vault /usr/local/bin; ln -s $STORMO /usr/local/bin/stormo"
+  on 3 "$access; chown stormo /etc/stormo/vault.*"
+}
+
+change() { head -c "$2" /dev/urandom | base64 | jq -Rc "{key: \"$1/\(input_line_number)\", value: .}" | "$STORMO" kv import; }
+saveByHand() { on 3 'stormo backup save /var/by-hand -o json' | jq -r .name; }
+copyByHand() { on 3 "stormo-vault copy vault@${net}4:/var/trial /var/by-hand/$1 trial"; }
+bytesToVault() { ip -json -s link show v4 | jq '.[0].stats64.tx.bytes'; }
+
+# The last copied backup is pruned meanwhile, and the one between never arrives.
+missCopy() {
+  local first last before changes
+  change old 600000
+  "$STORMO" topic create earlier --partitions 1
+  head -c 300000 /dev/urandom | base64 | "$STORMO" topic publish earlier
+  first=$(saveByHand)
+  copyByHand "$first"
+  change missed 30000 && saveByHand && change next 30000
+  last=$(saveByHand)
+  changes=$(on 3 "du -sb /var/by-hand/$first /var/by-hand/$last | tail -n 1 | cut -f1; rm -r /var/by-hand/$first")
+  before=$(bytesToVault)
+  copyByHand "$last"
+  echo "sent $(($(bytesToVault) - before)) bytes for $changes bytes of changes"
+  [ $(($(bytesToVault) - before)) -le $((2 * changes)) ]
+  on 4 "stormo backup verify /var/trial/trial --name $last"
+}
+
+damageFileInVault() {
+  local last rot='file=$(ls /var/trial/trial/*/log-* | tail -n 1); touch -r $file time
+    printf rot | dd of=$file bs=1 seek=100 conv=notrunc 2> /dev/null; touch -r time $file'
+  on 4 "$rot"
+  last=$(saveByHand)
+  copyByHand "$last"
+  on 4 "stormo backup verify /var/trial/trial --name $last"
+  # A newest backup that is damaged alone is passed over.
+  on 4 "echo rot > rot; mv rot \$(ls /var/trial/trial/$last/log-* | tail -n 1)"
+  on 4 "stormo-vault fetch /var/trial trial fetched 2>&1 | grep '$last cannot be restored'; stormo backup verify fetched"
+}
+
+# The service runs both of the manual's commands after each backup. The installer finds its settings on the host.
+connectVault() {
   {
-    manual BACKUP_CRON; manual RSYNC_RSH; echo 'BY_RSYNC=$BACKUP_THEN'
-    manual RESTIC_PASSWORD; echo 'BY_RESTIC=$BACKUP_THEN; BACKUP_THEN="($BY_RESTIC) && $BY_RSYNC"'
+    manual BACKUP_CRON; echo 'BY_RSYNC=$BACKUP_THEN'
+    manual RESTIC_PASSWORD; echo 'BY_RESTIC=$BACKUP_THEN; BACKUP_THEN="$BY_RSYNC && ($BY_RESTIC)"'
   } > settings
-  on 4 "$access; $withSettings restic init"
-  on 3 "$access; chown stormo /etc/stormo/vault.*; systemctl restart stormo-backup"
+  on 4 "install -m 600 settings /etc/default/stormo-backup; $withSettings restic init"
+  on 3 'install -m 600 settings /etc/default/stormo-backup; systemctl restart stormo-backup'
+  installs 0 'stormo-backup is copied to'
+  on 3 'echo "# An edit." >> /etc/default/stormo-backup'
+  installs 1 'was edited there, and stays' --check
+  on 3 'cat settings > /etc/default/stormo-backup'
+  installs 0 'everything is as the inventory says' --check
+}
+
+isReported() { local code=0; "$STORMO" status > status.log || code=$?; [ $code = 1 ] && grep -q "$1" status.log; }
+
+# The kernel still accepts connections for an sshd that is stopped.
+silenceVault() {
+  local sshd
+  sshd=$(ip netns exec h4 ss -Hltnp | sed -n 's/.*pid=\([0-9]*\).*/\1/p' | head -n 1)
+  kill -STOP "$sshd"
+  await isReported 'off-site copy'
+  on 3 'find /var/lib/stormo-backups -name manifest -mmin -1.5 -not -path "*/.copied/*" | grep -q .'
+  kill -CONT "$sshd"
+}
+
+replaceBackupHost() {
+  list 1 'node gateway' node node
+  echo "host n8 ${net}8 backup" >> fleet.hosts
+  saver=8
+  # The installer ends with the status, which is well again after the new host's first copy.
+  installs 0 'n8: .*vault.key' > /dev/null || installs 0 '3 of 3 nodes alive'
+  await on 8 'grep -q "is copied" /var/log/stormo-backup.log'
+  "$STORMO" status
 }
 
 # Each transaction writes a key and a record. The file `acknowledged` has its number and the time of its response.
 startLoad() {
   local n
   token=$("$STORMO" token create load --role admin -o json | jq -r .token)
-  head -c 600000 /dev/urandom | base64 | jq -Rc '{key: "old/\(input_line_number)", value: .}' | "$STORMO" kv import
   "$STORMO" topic create events --partitions 1
   for n in $(seq 6000); do
     [ ! -e lost ] || break
     sleep 0.1
-    ! request "https://${net}1:8080/txn" -o /dev/null \
-      --json "{\"writes\":[{\"key\":\"load/$n\",\"value\":$n}],\"records\":[{\"topic\":\"events\",\"value\":$n}]}" ||
+    ! request "https://${net}1:8080/txn" -o /dev/null -H 'Content-Type: application/json' \
+      -d "{\"writes\":[{\"key\":\"load/$n\",\"value\":$n}],\"records\":[{\"topic\":\"events\",\"value\":$n}]}" ||
       date -u "+$n %Y%m%dT%H%M%SZ"
   done > acknowledged &
   await test -s acknowledged
@@ -117,15 +188,15 @@ rotateSecret() {
   installs 0 /etc/stormo/secret
   touch rotated
   await on 4 'find /var/vault -name manifest -newer rotated | xargs -r grep -l "^stormo-backup 2" | grep .'
-  await on 3 'tail -n 1 /var/log/stormo-backup.log | grep "is copied"'
+  await on $saver 'tail -n 1 /var/log/stormo-backup.log | grep "is copied"'
   on 4 'find /var/vault -name "keys-*" -links +1 | grep -q .'
 }
 
 copyEmptySources() {
-  on 4 'find /var/vault /var/restic/snapshots -type f > copies; ls /var/vault > id'
-  on 3 "$withSettings"'mkdir -p /var/emptied/20200101T000000Z
+  on 4 'find $(ls /var/vault/*/*/manifest | xargs dirname) /var/restic/snapshots -type f > copies; ls /var/vault > id'
+  on $saver "$withSettings"'mkdir -p /var/emptied/20200101T000000Z
     for folder in "" /var/emptied/20200101T000000Z /var/missing/20200101T000000Z; do
-      sh -c "$BY_RSYNC" sh "$folder" $(cat id) || true
+      if sh -c "$BY_RSYNC" sh "$folder" $(cat id); then exit 1; fi
       if sh -c "$BY_RESTIC" sh "$folder" $(cat id); then exit 1; fi
     done' 2> /dev/null
   on 4 'xargs ls < copies > /dev/null'
@@ -135,9 +206,9 @@ destroySiteDuringCopy() {
   local host isPartial='test ! -e $(ls -d /var/vault/*/*Z | tail -n 1)/manifest'
   "$STORMO" kv put large "x$(head -c 60000 /dev/urandom | base64 -w0)"
   printf '#!/bin/sh\nexec /usr/bin/rsync --bwlimit=1 "$@"\n' > slow-rsync
-  on 3 'install -m 755 slow-rsync /usr/local/bin/rsync'
+  on $saver 'install -m 755 slow-rsync /usr/local/bin/rsync'
   await on 4 "$isPartial"
-  for host in 3 2 1; do
+  for host in 8 3 2 1; do
     ip link delete "v$host"
     ip netns pids "h$host" | xargs kill -9 2> /dev/null || true
   done
@@ -147,7 +218,7 @@ destroySiteDuringCopy() {
 
 requireAcknowledgedWrites() {
   useHost 5
-  awk -v copied="$(on 4 'ls /var/vault/*/*/manifest | tail -n 1 | cut -d/ -f5')" '$2 < copied { print $1 }' acknowledged | sort > needed
+  awk -v copied="$(on 4 'ls /var/vault/$(cat id)/*/manifest | tail -n 1 | cut -d/ -f5')" '$2 < copied { print $1 }' acknowledged | sort > needed
   "$STORMO" kv scan load/ -o jsonl | jq -r .value | sort > keys
   "$STORMO" topic consume events --from start -o jsonl | jq -r .value | sort | diff - keys
   wc -l needed keys
@@ -156,15 +227,35 @@ requireAcknowledgedWrites() {
   await request "https://${net}5:8080/kv/old/1"
 }
 
+# The restore runs for moments only, until its first keys are there.
+interruptRestore() {
+  cat > interrupting << END
+#!/bin/bash
+[ "\$1 \$2" = 'backup restore' ] || exec "$STORMO" "\$@"
+"$STORMO" "\$@" &
+while sleep 0.01 && kill -STOP \$! && [ -z "\$("$STORMO" kv scan --limit 1 -o jsonl "\${@:4}")" ]; do kill -CONT \$!; done
+kill -9 \$!
+exit 1
+END
+  chmod +x interrupting
+  STORMO=$PWD/interrupting installs 64 'only the nodes run' --restore recovered
+  useHost 5
+  isReported 'only a part of backup'
+  installs 64 'a restore was interrupted'
+}
+
 restoreFromRsync() {
   list 5 'node gateway' node 'node backup'
-  on 4 "$(manual '/ recovered/')"
+  on 4 "$(manual 'stormo-vault fetch')"
   on 4 'cp -r $(dirname $(ls recovered/*/manifest | tail -n 1)) damaged; rm damaged/layer-*'
   installs 64 damaged/layer- --restore damaged
   installs 64 'give --restore'
   on 5 'test ! -e /etc/stormo'
+  interruptRestore
   installs 0 'is restored' --restore recovered
   requireAcknowledgedWrites
+  # The new site's copies go on.
+  await on 4 '[ $(ls /var/vault | wc -l) = 2 ]'
   installs 64 'needs empty nodes' --restore recovered
 }
 
@@ -194,14 +285,14 @@ shrinkInventory() {
 pruneVault() {
   on 4 'cd /var/vault; for day in $(seq 10 49); do for hour in $(seq 0 9); do
     install -D /dev/null other/209901${day}T0${hour}0000Z/manifest; done; done'
-  on 4 "cd /var/vault; $(manual 'xargs -r rm')"
+  on 4 "cd /var/vault; $(manual 'stormo-vault prune' | sed 's|/home/vault|.|')"
   [ "$(on 4 'ls /var/vault/other | wc -l')" = $((120 + 30 - 12)) ]
   on 4 "$withSettings $(manual 'restic forget')"
   on 4 'xargs ls < copies > /dev/null'
 }
 
-for step in startHosts connectVault startLoad readThroughProxy rotateSecret copyEmptySources destroySiteDuringCopy \
-  restoreFromRsync restoreFromRestic shrinkInventory pruneVault; do
+for step in startHosts createVault missCopy damageFileInVault connectVault startLoad readThroughProxy silenceVault replaceBackupHost \
+  rotateSecret copyEmptySources destroySiteDuringCopy restoreFromRsync restoreFromRestic shrinkInventory pruneVault; do
   echo "== $step after $SECONDS s"
   $step
 done

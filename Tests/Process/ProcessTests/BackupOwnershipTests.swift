@@ -71,6 +71,38 @@ extension ProcessTests {
             }
         }
 
+        @Test(.enabled(if: FakeClock.obstacle == nil, "needs a C compiler"))
+        func `a backup from a host with a wrong clock does not stay the newest`() async throws {
+            try await TestCluster.with(nodes: 1) { cluster, client in
+                try await cluster.waitUntilReady(client)
+                let folder = cluster.directory.newPath("backups")
+                let clock = try await FakeClock(in: cluster.directory)
+                try clock.set(aheadBySeconds: 30 * 86_400)
+                let first = try await runStormo(
+                    ["backup", "save", folder, "--seeds", cluster.seeds[0]], environment: clock.environment,
+                    in: cluster.directory)
+                #expect(first.code == 0, "\(first.output)")
+                try await cluster.expect("kv put later 1")
+                try await cluster.expect("backup save \(folder)")
+                try await rebuild(cluster)
+                try await cluster.expect("backup restore \(folder)")
+                try await cluster.expect("kv get later", says: "1")
+            }
+        }
+
+        @Test func `a schedule without its copies is a problem`() async throws {
+            try await TestCluster.with(nodes: 1) { cluster, client in
+                try await cluster.waitUntilReady(client)
+                try await BackupStatus.record(.copied, of: "the last", in: client)
+                try await eventually("the copy is overdue", cluster.running) {
+                    try await BackupStatus.expectBackups(everyMs: 1_500, withCopies: false, in: client)
+                    try await BackupStatus.record(.saved, of: "another", in: client)
+                    let status = try await cluster.command("status")
+                    return status.code == 1 && status.output.contains("has lost its --then")
+                }
+            }
+        }
+
         @Test func `a save or copy that has never succeeded is a problem until it does`() async throws {
             try await TestCluster.with(nodes: 1) { cluster, client in
                 try await cluster.waitUntilReady(client)

@@ -123,6 +123,9 @@ extension ProcessTests {
                 #expect(restored.code == 0, "\(restored.output)")
                 let after = try #require(try await client.topic("short")?.partitions[0].extent)
                 #expect(after.highWatermark == before.highWatermark)
+                try await eventually("the deleted offsets count as deleted again", within: 60, cluster.running) {
+                    try await client.topic("short")?.partitions[0].extent?.firstOffset == before.firstOffset
+                }
                 let last = try await client.fetch("short", partition: 0, offset: before.highWatermark - 1)
                 #expect(last.records.map(\.position.offset) == [before.highWatermark - 1])
                 #expect(last.records.map(\.record.value) == [[7]])

@@ -13,14 +13,17 @@ import Wire
 
         let logs: [SourceLog]
         var plans = CommittedPlans()
+        var revision = ""
 
         func value(of key: Key) -> VersionedValue? { nil }
         func forEachValue(prefix: [UInt8], _ body: (Key, VersionedValue) throws -> Void) {}
         func queueRegisters() -> [(Key, VersionedValue)] { [] }
         func topics() -> [SourceTopic] {
             [
-                SourceTopic(register: TopicRegister(name: "t", id: Self.id.topic, configuration: .init(partitions: 1)))
-                { _ in logs }
+                SourceTopic(
+                    register: TopicRegister(name: "t", id: Self.id.topic, configuration: .init(partitions: 1)),
+                    revision: revision
+                ) { _ in logs }
             ]
         }
     }
@@ -46,10 +49,11 @@ import Wire
     }
 
     /// Saves the next backup, and returns the tags of its batches.
-    private func save(_ logs: SourceLog..., planning planned: (tag: UInt64, from: Offset)? = nil) async throws
+    private func save(_ logs: SourceLog..., planning planned: (tag: UInt64, from: Offset)? = nil, revision: String = "")
+        async throws
         -> [UInt64]
     {
-        var source = OnePartition(logs: logs)
+        var source = OnePartition(logs: logs, revision: revision)
         if let planned {
             var plan = TransactionPlan()
             let batch = batches[0].renumbered(producerID: 0, sequence: planned.tag)
@@ -67,6 +71,15 @@ import Wire
         #expect(try Files.names(in: path).sorted() == manifest.parts.map(\.file))
         try folder.finish(name, manifest)
         return try manifest.parts.flatMap(folder.entry(named: name).batches).map(\.sequence)
+    }
+
+    @Test func `a topic that was altered is compared batch by batch`() async throws {
+        #expect(try await save(log(end: 3)) == [0, 1, 2])
+        #expect(try await save(log(end: 3), revision: "altered") == [0, 1, 2])
+        var emptied = RecordBatch(emptyOf: 1, at: 1).renumbered(producerID: 0, sequence: 77)
+        (emptied.baseOffset, emptied.epoch) = (1, 1)
+        let compacted = SourceLog(offsets: 0..<3) { [batches, emptied] in [$0 == 1 ? emptied : batches[Int($0)]] }
+        #expect(try await save(compacted, revision: "altered again") == [0, 77, 2])
     }
 
     @Test func `a partition whose replica is lost is read again from the next one`() async throws {

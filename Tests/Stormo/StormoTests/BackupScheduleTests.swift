@@ -45,6 +45,14 @@ import Wire
         #expect(try keptHours("1h", backups, verified: backups[2]) == [1, 2, 3])
     }
 
+    @Test func `the last backup of an earlier release stays for two weeks`() throws {
+        let earlier = [backup(atHour: 1), backup(atHour: 2)]
+        for (hour, kept) in [(UInt64(3), [UInt64(2), 3]), (400, [400])] {
+            let newest = backup(atHour: hour, version: "0.5.0")
+            #expect(try keptHours("1w", earlier + [newest], verified: newest) == kept)
+        }
+    }
+
     @Test(arguments: ["", "h", "0d", "-1d", "3", "3s", "1h,", "1h,2h"])
     func `a malformed rule is refused`(rule: String) { #expect(BackupRetention(argument: rule) == nil) }
 

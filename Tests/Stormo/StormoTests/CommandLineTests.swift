@@ -19,6 +19,11 @@ import Wire
         #expect(node.flags.given == ["node.name": "n1", "node.bootstrap-expect": "5", "seeds": "a:1,b:2"])
     }
 
+    @Test func `the help lists every command in one of four groups`() {
+        let headings = StormoCommand.helpMessage().split(separator: "\n").filter { $0.hasSuffix("SUBCOMMANDS:") }
+        #expect(headings == ["CLUSTER", "DATA", "APPLICATION", "TOOL"].map { "\($0) SUBCOMMANDS:" })
+    }
+
     /// ArgumentParser derives a missing name by reflection at every start, which takes 0.2 ms for each command.
     @Test func `every command states its name`() {
         var commands: [any ParsableCommand.Type] = [StormoCommand.self]

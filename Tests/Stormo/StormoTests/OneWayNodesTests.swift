@@ -7,7 +7,7 @@ import WireTransport
 /// What `status` and `doctor` say about dead members that the other nodes cannot dial.
 @Suite struct OneWayNodesTests {
     /// Returns the problems about nodes that are down. The last `dead` nodes are dead, and the first reports `failure` for each.
-    private func lines(_ names: [String], dead: Int, failure: String) -> [String] {
+    private func lines(_ names: [String], dead: Int, failure: String, kind: Problem.Kind = .nodeDown) -> [String] {
         let identities: [PeerIdentity] = names.enumerated().map { index, name in
             PeerIdentity(
                 role: .node, id: NodeID(UInt64(index + 1)), name: name, incarnation: 1,
@@ -29,7 +29,8 @@ import WireTransport
             PeerReport.Peer(node: $0.id, failure: failure, silentMs: 200, clockMs: 1_000)
         }
         answers.peers[NodeID(1)] = PeerReport(clockMs: 1_000, clockDriftMaxMs: 500, peers: findings)
-        return ClusterDiagnosis(answers).problems.filter { $0.kind == .nodeDown }.map(\.line)
+        if kind == .topicsUnknown { answers.topics = .failure(.noQuorum("too few replicas answered")) }
+        return ClusterDiagnosis(answers).problems.filter { $0.kind == kind }.map(\.line)
     }
 
     @Test func `a node behind a closed port is not to be started or replaced`() {
@@ -38,6 +39,14 @@ import WireTransport
             "n3 runs, but the other nodes cannot connect to it at 10.0.0.3:7400 (timed out): "
             + "open that port in the firewalls, or correct its --advertise address"
         #expect(found == [expected])
+    }
+
+    @Test func `unknown topics need only the dead nodes started`() {
+        func advice(_ failure: String) -> String {
+            lines(["n1", "n2", "n3", "n4", "n5"], dead: 2, failure: failure, kind: .topicsUnknown).joined()
+        }
+        #expect(advice(OneWayFailure.text(reason: "timed out")).hasSuffix("let the other nodes reach n4 and n5"))
+        #expect(advice("Connection refused").contains("n4 and n5: start it again"))
     }
 
     @Test func `a node that was heard just before its death is dead`() {

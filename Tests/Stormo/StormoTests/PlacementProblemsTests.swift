@@ -3,6 +3,8 @@ import StormoClient
 import Testing
 import Wire
 
+@testable import Commands
+
 /// What `status` says about the partitions of a cluster with many nodes.
 @Suite struct PlacementProblemsTests {
     private func answers(zones: [String], dead: [UInt64] = []) -> ClusterAnswers {
@@ -39,6 +41,8 @@ import Wire
         var three = answers(zones: ["a", "a", "a", "b", "c"])
         three.topics = .success(topics)
         #expect(texts(.sharedZone, three) == ["the loss of one zone can stop t/1, whose replicas share zones"])
+        #expect(
+            DoctorReport(three, [:]).checks.first { $0.name == "redundancy" }?.problems.map(\.kind) == [.sharedZone])
         var two = answers(zones: ["a", "a", "a", "b", "b"])
         two.topics = .success(topics)
         #expect(texts(.sharedZone, two).isEmpty)

@@ -8,71 +8,6 @@ import Wire
 
 /// What `stormo status` makes of the nodes' answers.
 @Suite struct StatusReportTests {
-    /// Three nodes that are all well, unless a test says otherwise.
-    private struct Scene {
-        var states: [UInt64: MemberState] = [1: .alive, 2: .alive, 3: .alive]
-        var names: [UInt64: String] = [:]
-        var statistics: [UInt64: [String: UInt64]] = [:]
-        /// Nodes that do not answer the command.
-        var silent: Set<UInt64> = []
-        /// By how much a node's clock is ahead, in milliseconds.
-        var aheadMs: [UInt64: Int64] = [:]
-        /// Why a node does not reach another, from and to.
-        var failures: [[UInt64]: String] = [:]
-        /// How long a node has heard nothing of another, in milliseconds.
-        var silences: [[UInt64]: UInt64] = [:]
-        var topics: [TopicInfo] = []
-        var ringSize: UInt64 = 3
-        var replicationFactor = 3
-
-        func node(_ id: UInt64) -> PeerIdentity {
-            PeerIdentity(
-                role: .node, id: NodeID(id), name: names[id] ?? "n\(id)", incarnation: 1, address: "10.0.0.\(id):7400",
-                zone: "z")
-        }
-
-        var answers: ClusterAnswers {
-            // The ring still has the addresses that its members had when it was decided.
-            let members = (1...ringSize).map { id in
-                RingMember(
-                    id: NodeID(id), name: node(id).name, address: "10.9.9.\(id):7400", zone: "z", virtualNodes: 16)
-            }
-            let ring = Ring(
-                clusterID: ClusterID(high: 1, low: 1), epoch: Epoch(1), replicationFactor: replicationFactor,
-                members: members)
-            let infos = states.sorted { $0.key < $1.key }.map { MemberInfo(identity: node($0.key), state: $0.value) }
-            var answers = ClusterAnswers(
-                cluster: ClusterState(name: "c", answeredBy: NodeID(1), ring: ring, members: infos))
-            for member in members {
-                let id = member.id.rawValue
-                let isHeard = states[id] == .alive && !silent.contains(id)
-                let items = (statistics[id] ?? [:]).map { NodeStatistics.Item(name: $0.key, value: $0.value) }
-                answers.statistics.append(
-                    NodeReport(
-                        member: member,
-                        statistics: isHeard
-                            ? .success(NodeStatistics(items: items)) : .failure(.unreachable("timed out")))
-                )
-                if isHeard { answers.peers[member.id] = peers(of: id) }
-            }
-            answers.topics = .success(topics)
-            return answers
-        }
-
-        private func peers(of id: UInt64) -> PeerReport {
-            func clock(_ id: UInt64) -> UInt64 { UInt64(1_000_000 + (aheadMs[id] ?? 0)) }
-            return PeerReport(
-                clockMs: clock(id), clockDriftMaxMs: 500,
-                peers: states.keys.sorted().filter { $0 != id }.map { other in
-                    PeerReport.Peer(
-                        node: NodeID(other), failure: failures[[id, other]], silentMs: silences[[id, other]] ?? 100,
-                        clockMs: clock(other))
-                })
-        }
-
-        var report: StatusReport { StatusReport(answers) }
-    }
-
     private func topic(_ name: String, _ partitions: [PartitionInfo]) -> TopicInfo {
         TopicInfo(
             name: name, id: TopicID(1), configuration: TopicConfiguration(partitions: UInt32(partitions.count)),
@@ -327,13 +262,21 @@ import Wire
 
     @Test func `a spare node is proposed for one lost node only`() {
         var scene = Scene()
-        scene.states = [1: .alive, 2: .dead, 3: .dead, 4: .alive]
+        (scene.ringSize, scene.replicationFactor) = (5, 5)
+        scene.states = [1: .alive, 2: .dead, 3: .dead, 4: .alive, 5: .alive, 6: .alive]
         let fixes = scene.report.problems.filter { $0.kind == .nodeDown }.map(\.fix)
         #expect(
             fixes == [
-                "start it again (systemctl restart stormo-node); if it is lost, run 'stormo ring replace n2 n4'",
+                "start it again (systemctl restart stormo-node); if it is lost, run 'stormo ring replace n2 n6'",
                 "start it again (systemctl restart stormo-node); if it is lost, run 'stormo ring replace n3 NEW-NODE'",
             ])
+    }
+
+    @Test func `no replacement is proposed while keys lack a majority`() {
+        var scene = Scene()
+        scene.states = [1: .alive, 2: .dead, 3: .dead, 4: .alive]
+        let fixes = scene.report.problems.filter { $0.kind == .nodeDown }.map(\.fix)
+        #expect(fixes.count == 2 && fixes.allSatisfy { $0.contains("salvage") && !$0.contains("replace") })
     }
 
     @Test func `a reinstalled host takes the place of what it was before`() {
@@ -390,7 +333,7 @@ import Wire
             ),
             (
                 ["logs_in_conflict": 2], .logConflict,
-                "n1 keeps committed records that the primary lacks, in 2 of its partitions: its log names them; choose the log that stays: stormo topic elect TOPIC PARTITION --node NODE --unclean"
+                "n1 keeps committed records that the primary lacks, in 2 of its partitions: its log names them; choose the log that stays, which discards the records that only the others have: stormo topic elect TOPIC PARTITION --node NODE --unclean"
             ),
         ] as [([String: UInt64], Problem.Kind, String)])
     func `a node reports its own trouble`(_ statistics: [String: UInt64], _ kind: Problem.Kind, _ text: String) {

@@ -22,7 +22,9 @@ extension BackupCommand {
             guard wasPaused else { throw BackupError.selection("topic '\(topic)' has no unfinished restore") }
             format.print(
                 ["topic": topic],
-                lines: ["topic \(topic) stays as it is, and its delayed records and schedules fire again"])
+                lines: [
+                    "topic \(topic) stays as it is and may lack saved records; its delayed records and schedules fire again"
+                ])
         }
     }
 }

@@ -34,6 +34,17 @@ extension TopicRestore {
         return lacksRecords ? .incomplete : .same
     }
 
+    /// Whether a partition has records that no restore has written. A restore stops at the first one, so its last batch tells.
+    func hasOtherRecords(in topic: TopicInfo) async throws -> Bool {
+        for (index, partition) in saved.partitions.enumerated() {
+            let log = try await BackupRetry.run { try await client.find(name, partition: UInt32(index), .latest) }
+            guard log.highWatermark <= partition.offsets.upperBound else { return true }
+            guard log.firstOffset < log.highWatermark else { continue }
+            guard try await hasSavedBatch(topic, index, at: log.highWatermark - 1) else { return true }
+        }
+        return false
+    }
+
     private func hasSavedBatch(_ topic: TopicInfo, _ index: Int, at offset: Offset) async throws -> Bool {
         let batches = try await BackupRetry.run {
             try await client.batches(topic, partition: UInt32(index), from: offset)

@@ -54,7 +54,7 @@ struct BackupAttempts: Sendable {
     }
 
     private func save(_ source: any BackupSource) async throws -> BackupManifest {
-        try await BackupRun(source: source, writer: writer, progress: progress).run(
+        try await BackupRun(source: source, writer: writer, progress: progress) { [client] in client.timeOfDayMs }.run(
             cluster: cluster)
     }
 }

@@ -1,9 +1,11 @@
 import CommandKit
 import StormoClient
-import WireTransport
 
 /// Saves one backup into a folder that this process has claimed, and tells the cluster of it.
 struct BackupSave: Sendable {
+    /// A backup that is dated further ahead, in milliseconds, was saved by a wrong clock.
+    private static let clockToleranceMs: UInt64 = 600_000
+
     let folder: BackupFolder
     let cluster: String
     /// Whether nothing is taken over from the backup before.
@@ -15,9 +17,14 @@ struct BackupSave: Sendable {
     ) {
         let id = try client.clusterIDText()
         let previous = folder.newest(ofCluster: id).map(PreviousBackup.init)
-        let (name, path) = try folder.begin(atMs: SystemClock.wallMs)
+        let (name, path) = try folder.begin(atMs: client.timeOfDayMs)
         let (writer, progress) = (PartWriter(path: path, previous: isFull ? nil : previous), BackupProgress())
         var damage = folder.damagedManifests(after: previous?.entry.name ?? "")
+        if let last = previous?.entry, last.manifest.startedMs > client.timeOfDayMs + Self.clockToleranceMs {
+            damage.append(
+                "\(last.path) is dated in the future, so a restore takes it for the newest: move it to another directory"
+            )
+        }
         var outcome: BackupAttempts.Outcome
         do {
             outcome = try await progress.show("saving") {

@@ -21,6 +21,8 @@ protocol BackupSource: Sendable {
 
 struct SourceTopic: Sendable {
     let register: TopicRegister
+    /// While it stays the same, the topic was not compacted meanwhile. Nil if that is not known.
+    var revision: String? = ""
     /// Returns the logs of a partition, any one of which may be saved; none if it never had a record.
     let logs: @Sendable (_ partition: UInt32) async throws -> [SourceLog]
 }

@@ -6,17 +6,20 @@ import Wire
 struct CutSource: BackupSource {
     /// Partitions whose logs are looked for at the same time.
     private static let lookupsMax = 64
+    /// How long after a change of a topic's register its replicas may still compact, in milliseconds.
+    private static let settlingMs: UInt64 = 60_000
 
     private let session: PinSession
     private let cut: Cut
     private(set) var plans = CommittedPlans()
     private var registers: [TopicRegister] = []
+    private var revisions: [TopicID: String] = [:]
     private var logs: [PartitionID: [CutPartition.Log]] = [:]
 
     /// Finds all logs first, so that an unavailable partition fails the attempt before the keys are read.
     init(_ cut: Cut, in session: PinSession) async throws {
         (self.cut, self.session) = (cut, session)
-        var (plans, registers) = (plans, registers)
+        var (plans, registers, revisions) = (plans, registers, revisions)
         var configurations: [Key: PartitionConfiguration] = [:]
         try await forEachCell(prefix: TransactionSlot.keyPrefix) { key, cell in
             do { try plans.add(slot: cell) } catch { throw BackupError.unreadable(key) }
@@ -24,6 +27,9 @@ struct CutSource: BackupSource {
         try await forEachValue(prefix: TopicRegister.keyPrefix) { key, stored in
             guard let topic = TopicRegister(stored.value) else { throw BackupError.unreadable(key) }
             registers.append(topic)
+            if stored.version.time.milliseconds + Self.settlingMs < cut.timeMs {
+                revisions[topic.id] = "\(stored.version)"
+            }
         }
         try await forEachValue(prefix: PartitionConfiguration.keyPrefix(nil)) { key, stored in
             guard let configuration = PartitionConfiguration(stored.value) else { throw BackupError.unreadable(key) }
@@ -35,7 +41,7 @@ struct CutSource: BackupSource {
         let found = try await pipelined(partitions, inFlightMax: Self.lookupsMax) { partition in
             try partition.logs(in: try await session.read(partition.requests))
         }
-        (self.plans, self.registers) = (plans, registers)
+        (self.plans, self.registers, self.revisions) = (plans, registers, revisions)
         logs = Dictionary(zip(partitions.map(\.id), found)) { first, _ in first }
     }
 
@@ -73,7 +79,7 @@ struct CutSource: BackupSource {
     func topics() async -> [SourceTopic] {
         await session.keep(cut.nodes, needsKeys: false)
         return registers.map { topic in
-            SourceTopic(register: topic) { index in
+            SourceTopic(register: topic, revision: revisions[topic.id]) { index in
                 logs[PartitionID(topic: topic.id, index: index), default: []].map { log in
                     SourceLog(offsets: log.offsets) {
                         try log.batches(in: try await session.read(log.requests(from: $0)))

@@ -38,7 +38,7 @@ struct LiveSource: BackupSource {
             var register = TopicRegister(name: topic.name, id: topic.id, configuration: topic.configuration)
             register.configuration.partitions = UInt32(topic.partitions.count)
             register.origin = origin
-            return SourceTopic(register: register) { index in
+            return SourceTopic(register: register, revision: nil) { index in
                 let extent = try await BackupRetry.run { try await client.find(topic.name, partition: index, .latest) }
                 let log = SourceLog(offsets: extent.firstOffset..<extent.highWatermark) { from in
                     try await BackupRetry.run { try await client.batches(topic, partition: index, from: from) }

@@ -8,6 +8,9 @@ struct BackupRetention: Hashable, Sendable, ExpressibleByArgument {
         "m": 60_000, "h": 3_600_000, "d": 86_400_000, "w": 604_800_000,
     ]
 
+    /// How long the last backup before an upgrade stays, in milliseconds. The earlier release can restore no later one.
+    private static let wayBackMs: UInt64 = 14 * 86_400_000
+
     /// How many periods of each length, in milliseconds, keep a backup.
     private var counts: [UInt64: Int] = [:]
 
@@ -27,6 +30,13 @@ struct BackupRetention: Hashable, Sendable, ExpressibleByArgument {
             .sorted { $1.isOlder(than: $0) }
         // A backup stays under all its names: one of them may be a link, or a copy that was never finished.
         var kept: Set = [verified.manifest.startedMs]
+        if let last = own.first(where: {
+            BackupManifest.isEarlier($0.manifest.version, than: verified.manifest.version)
+        }),
+            verified.manifest.startedMs < last.manifest.startedMs + Self.wayBackMs
+        {
+            kept.insert(last.manifest.startedMs)
+        }
         for (periodMs, count) in counts {
             var periods: Set<UInt64> = []
             for backup in own where periods.count < count {

@@ -26,7 +26,7 @@ struct BackupSchedule: Sendable {
     private let save: BackupSave
     private let times: CronExpression
     private let retention: BackupRetention?
-    private let copy: CopyCommand?
+    private let copier: BackupCopier?
     private let format: OutputOptions
     private let intervalMs: UInt64
     /// The time of day of this process's last backup, which the cluster may have failed to store.
@@ -37,11 +37,12 @@ struct BackupSchedule: Sendable {
     private var lastNotice: String?
 
     init(
-        client: StormoClient, save: BackupSave, times: CronExpression, retention: BackupRetention?, copy: CopyCommand?,
+        client: StormoClient, save: BackupSave, times: CronExpression, retention: BackupRetention?,
+        copier: BackupCopier?,
         format: OutputOptions
     ) {
         self.format = format
-        (self.client, self.save, self.times, self.retention, self.copy) = (client, save, times, retention, copy)
+        (self.client, self.save, self.times, self.retention, self.copier) = (client, save, times, retention, copier)
         let nowMs = client.timeOfDayMs
         let next = Array(
             times.timesInUTC(after: nowMs).prefix(Self.surveyedTimes).prefix { $0 < nowMs + 3_000 * 86_400_000 })
@@ -55,7 +56,7 @@ struct BackupSchedule: Sendable {
             var pauseMs: UInt64
             do {
                 // A cluster with full disks may refuse this write, and must be saved all the same.
-                try? await BackupStatus.expectBackups(everyMs: intervalMs, withCopies: copy != nil, in: client)
+                try? await BackupStatus.expectBackups(everyMs: intervalMs, withCopies: copier != nil, in: client)
                 pauseMs = try await waitMs()
                 if pauseMs == 0 {
                     pauseMs = try await maySave() ? try await takeTurn() : Self.idlePauseMs
@@ -115,13 +116,13 @@ struct BackupSchedule: Sendable {
     /// Copies the cluster's last backup if it is here, and its copy has failed or was interrupted.
     private mutating func makeUpForCopy() async throws {
         mayOweCopy = false
-        guard copy != nil, let entry = save.folder.newest(ofCluster: try client.clusterIDText()) else { return }
+        guard copier != nil, let entry = save.folder.newest(ofCluster: try client.clusterIDText()) else { return }
         let last = try await BackupStatus(from: client).successes
         guard last[.saved]?.text == entry.name, last[.copied]?.text != entry.name, try await maySave() else { return }
-        try await copyOffSite(entry)
+        copyOffSite(entry)
     }
 
-    /// Saves, prunes and copies, unless another host is faster. Returns the pause before the next look at the schedule.
+    /// Saves, prunes and begins the copy, unless another host is faster. Returns the pause before the next look at the schedule.
     private mutating func takeTurn() async throws -> UInt64 {
         let outcome = try await client.acquire(Self.lock, owner: ClientSession.person, ttlMs: Self.leaseMs, waitMs: 0)
         guard case .acquired(let held, _) = outcome else { return Self.leaseMs / 3 }
@@ -137,14 +138,19 @@ struct BackupSchedule: Sendable {
         }
         renewals.cancel()
         _ = try? await client.release(Self.lock, token: held.token)
-        if let entry = try result.get() { try await copyOffSite(entry) }
+        if let entry = try result.get() { copyOffSite(entry) }
         return 0
     }
 
     private mutating func saveAndPrune() async throws -> BackupFolder.Entry {
         let claim = try save.folder.claim()
         defer { close(claim) }
-        let (entry, report) = try await save.run(in: client, verifies: true)
+        let (entry, report): (BackupFolder.Entry, SavedBackup)
+        do { (entry, report) = try await save.run(in: client, verifies: true) } catch {
+            // The disk may be full of backups that are no longer wanted.
+            if !Task.isCancelled { await pruneWithoutNewBackup() }
+            throw error
+        }
         savedMs = client.timeOfDayMs
         mayOweCopy = false
         format.print(
@@ -154,11 +160,22 @@ struct BackupSchedule: Sendable {
         return entry
     }
 
-    private mutating func prune(verified entry: BackupFolder.Entry) async {
+    /// Prunes as of the newest backup that verifies. Damaged ones after it neither go nor displace a whole one.
+    private mutating func pruneWithoutNewBackup() async {
+        guard let retention, let id = try? client.clusterIDText() else { return }
+        var own = save.folder.readableEntries().filter { $0.manifest.clusterId == id }.sorted { $0.isOlder(than: $1) }
+        var damaged: Set<String> = []
+        while let newest = own.last, !retention.surplus(of: own, verified: newest).isEmpty, !Task.isCancelled {
+            if (try? await newest.verify()) != nil { return await prune(verified: newest, ignoring: damaged) }
+            damaged.insert(own.removeLast().name)
+        }
+    }
+
+    private mutating func prune(verified entry: BackupFolder.Entry, ignoring damaged: Set<String> = []) async {
         guard let retention else { return }
         do {
-            let backups = try save.folder.entries().whole
-            for old in retention.surplus(of: backups, verified: entry) {
+            let backups = try save.folder.entries().whole.filter { !damaged.contains($0.name) }
+            for old in retention.surplus(of: backups, verified: entry) where copier?.needs(old) != true {
                 try save.folder.remove(old)
                 if format.output == .table { Console.line("\(old.path) is pruned") }
             }
@@ -174,17 +191,14 @@ struct BackupSchedule: Sendable {
         }
     }
 
-    /// A failure leaves the backup where it is, and the next backup is copied again.
-    private func copyOffSite(_ entry: BackupFolder.Entry) async throws {
-        guard let copy else { return }
-        do {
-            try await copy.run(on: entry.path, clusterID: entry.manifest.owner)
+    private func copyOffSite(_ entry: BackupFolder.Entry) {
+        copier?.add(entry) { [self] error in
+            if let error {
+                await report(error, of: .copied)
+                return Console.warning("\(entry.path) was not copied: \(error)")
+            }
             if format.output == .table { Console.line("\(entry.path) is copied") }
             try? await BackupStatus.record(.copied, of: entry.name, in: client)
-        } catch {
-            try Task.checkCancellation()
-            await report(error, of: .copied)
-            Console.warning("\(entry.path) was not copied: \(error)")
         }
     }
 }

@@ -13,7 +13,7 @@ struct CopyCommand: Sendable {
         let description: String
     }
 
-    /// How long it may run, in milliseconds. No backup is saved meanwhile.
+    /// How long it may run, in milliseconds. No other backup is copied meanwhile.
     private static let runMsMax: UInt64 = 12 * 3_600_000
     /// How long it has between SIGTERM and SIGKILL, in milliseconds.
     private static let graceMs: UInt64 = 5_000

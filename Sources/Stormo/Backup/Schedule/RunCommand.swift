@@ -9,10 +9,10 @@ extension BackupCommand {
             commandName: "run", abstract: "Save backups on a schedule, prune old ones, and copy each new one off-site.",
             discussion: """
                 It runs until it is interrupted, and saves at once if the cluster has missed a time. Several hosts may run it: one \
-                of them saves each backup, into its own directory. Nothing is pruned unless the new backup verifies, and never \
+                of them saves each backup, into its own directory. Pruning never removes the newest backup that verifies, nor \
                 another cluster's backup. It waits while the cluster holds only accounts, and does not start saving into the \
                 directory of a cluster that this one was not restored from.
-                  stormo backup run /srv/backups --keep 24h,14d --then 'restic backup --tag "$2" "$1"'
+                  stormo backup run /srv/backups --keep 24h,14d --then 'stormo-vault copy vault@vault.example.org: "$1" "$2"'
                 """)
 
         /// The pause between attempts to connect again.
@@ -48,16 +48,21 @@ extension BackupCommand {
             let session = try ClientSession(flags, name: "backup")
             try Files.makeDurableDirectory(directory)
             let save = BackupSave(folder: BackupFolder(path: directory), cluster: session.configuration.clusterName)
-            let copy = then.flatMap {
-                $0.isEmpty ? nil : CopyCommand(text: $0, printsToErrors: format.output != .table)
+            let copier = then.flatMap {
+                $0.isEmpty ? nil : BackupCopier(CopyCommand(text: $0, printsToErrors: format.output != .table))
             }
             let follow: @Sendable (StormoClient) async throws -> Void = { [keep, format, times = try times()] client in
                 var schedule = BackupSchedule(
-                    client: client, save: save, times: times, retention: keep, copy: copy, format: format)
+                    client: client, save: save, times: times, retention: keep, copier: copier, format: format)
                 try await schedule.runUntilDisconnected()
             }
-            try await session.runUntilInterrupt(follow)
-            try await ClientSession.untilInterrupt { try await Self.reconnect(session, follow) }
+            // A copy outlasts the connection, because the last backup of a lost cluster matters most.
+            try await withThrowingDiscardingTaskGroup { group in
+                group.addTask { await copier?.run() }
+                defer { group.cancelAll() }
+                try await session.runUntilInterrupt(follow)
+                try await ClientSession.untilInterrupt { try await Self.reconnect(session, follow) }
+            }
         }
 
         /// A client stays with the cluster that it found first, so only a new one reaches a cluster that was rebuilt.

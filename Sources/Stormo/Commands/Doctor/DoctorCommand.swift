@@ -24,16 +24,19 @@ struct DoctorCommand: AsyncParsableCommand {
         let session = try ClientSession(flags, name: "doctor")
         let report = try await StatusCommand.orDown(format) {
             try await session.run(needsRing: false) { client in
-                async let found = ClusterAnswers.settled(from: client, retries: 2)
-                async let reached = client.fromNodes { client, node throws(ClientError) in
-                    try await client.reach(from: node, waitMs: 1_000)
+                let found = SideTask { try await ClusterAnswers.settled(from: client, retries: 2) }
+                let reached = SideTask {
+                    await client.fromNodes { client, node throws(ClientError) in
+                        try await client.reach(from: node, waitMs: 1_000)
+                    }
                 }
-                async let stopped = Self.applicationProblems(client)
+                let stopped = SideTask { await Self.applicationProblems(client) }
                 // An observer may not read them.
-                async let accounts = client.cluster?.ring == nil ? nil : try? Accounts.load(from: client)
-                let expiring = await accounts?.expiringTokens(nowMs: client.timeOfDayMs) ?? []
-                return DoctorReport(try await found, await reached, applications: await stopped).noting(
-                    expiringTokens: expiring)
+                let accounts = client.cluster?.ring == nil ? nil : try? await Accounts.load(from: client)
+                let expiring = accounts?.expiringTokens(nowMs: client.timeOfDayMs) ?? []
+                return DoctorReport(try await found.value, await reached.value, applications: await stopped.value)
+                    .noting(
+                        expiringTokens: expiring)
             }
         }
         format.print(report, items: report.checks, lines: report.lines)

@@ -33,8 +33,8 @@ struct DoctorReport: Encodable, Sendable {
 
     init(_ answers: ClusterAnswers, _ reached: [NodeID: Reach], applications: [Problem] = []) {
         let problems = ClusterDiagnosis(answers).problems + applications
-        func check(_ name: String, _ kinds: Set<Problem.Kind>, _ finding: Finding) -> Check {
-            let found = problems.filter { kinds.contains($0.kind) }
+        func check(_ subject: DoctorSubject, _ finding: Finding) -> Check {
+            let (name, found) = (subject.rawValue, problems.filter { DoctorSubject(of: $0.kind) == subject })
             guard found.isEmpty else {
                 return Check(name: name, severity: Severity.worst(found).rawValue, text: "", problems: found)
             }
@@ -92,40 +92,39 @@ struct DoctorReport: Encodable, Sendable {
         checks =
             [
                 check(
-                    "keys", [.noRing, .noQuorum, .cutOff, .unfinishedRestore, .transactionStuck, .scheduledOverdue],
+                    .keys,
                     .well("every key can be read and written")),
                 check(
-                    "nodes", [.nodeDown, .nodeReinstalled, .noAnswer, .recovering, .logConflict],
+                    .nodes,
                     cluster.ring == nil ? withoutRing : .well("\(members.count) of \(members.count) work\(onHosts)")),
                 check(
-                    "connections", [.notConnected],
+                    .connections,
                     silent.isEmpty
                         ? together(
                             (members.allSatisfy { cluster.state(of: $0.id) == .alive }
                                 ? "every node reaches every other one" : "those that live reach each other") + slowest)
                         : .unknown(": others had no answer from \(silent.joined(separator: ", ")) within 1 s")),
-                check("clocks", [.wrongClock], clockNotes.isEmpty ? together("they agree") : .noted(clockNotes)),
+                check(.clocks, clockNotes.isEmpty ? together("they agree") : .noted(clockNotes)),
+                check(.disks, free),
+                check(.storage, Self.storage(answers)),
                 check(
-                    "disks", [.readOnly, .diskFull, .outcomeBudget, .slowDisk, .dataDirectoryLost, .damagedData], free),
-                check("storage", [.mergesBehind, .deadSpace, .conversionNeedsSpace], Self.storage(answers)),
-                check(
-                    "topics", [.noData, .noPrimary, .notWritable, .underReplicated, .topicsUnknown],
+                    .topics,
                     .well(
                         "\(topics.reduce(0) { $0 + $1.partitions.count }) partitions of \(topics.count) topics are replicated"
                     )
                 ),
                 check(
-                    "queues", [.queueWithoutTopic, .queueLosesRecords, .queueNearRetention],
+                    .queues,
                     cluster.ring == nil ? withoutRing : Self.queues(answers)),
-                check("latency", [.nodePaused, .inSyncFlapping, .slowRequests, .writesSlowed], Self.latency(answers)),
-                check("redundancy", [.sharedHost], Self.redundancy(answers) ?? withoutRing),
-                check("certificates", [.certificateExpires, .certificateExpired, .credentialsUnusable], certificates),
+                check(.latency, Self.latency(answers)),
+                check(.redundancy, Self.redundancy(answers) ?? withoutRing),
+                check(.certificates, certificates),
                 check(
-                    "versions", [.differentVersions],
+                    .versions,
                     versions.isEmpty ? .unknown("") : together(versions.joined(separator: ", ") + " on all nodes")),
-                check("settings", [.differentSettings, .ignoredZone], together("those that must agree do")),
-            ] + (applications.isEmpty ? [] : [check("applications", [.applicationStopped], .well(""))])
-        if let backups = Self.backups(answers) { checks.append(check("backups", [.backupFailing], backups)) }
+                check(.settings, together("those that must agree do")),
+            ] + (applications.isEmpty ? [] : [check(.applications, .well(""))])
+        if let backups = Self.backups(answers) { checks.append(check(.backups, backups)) }
         severity = .worst(problems)
     }
 

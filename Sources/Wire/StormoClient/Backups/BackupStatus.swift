@@ -45,8 +45,11 @@ package struct BackupStatus: Hashable, Sendable {
     package var damage: Report?
     /// Since the schedule began, in milliseconds; nil if there was none, or only one of a release before 0.6.0.
     package var scheduleAgeMs: UInt64?
-    /// Since the last backup was copied, or else since copies are expected; nil if they are not.
+    /// Since the last backup was copied, or else since copies are expected; nil if they are not. Like a schedule, copies are
+    /// expected until a week after two missed ones.
     package var copyAgeMs: UInt64?
+    /// Whether copies were once expected, and no longer are.
+    package var haveCopiesEnded = false
     /// The longest time between two scheduled backups; nil without a schedule.
     package var intervalMs: UInt64?
 
@@ -82,8 +85,11 @@ package struct BackupStatus: Hashable, Sendable {
         idle = report(Self.idleKey)
         damage = report(Self.damageKey)
         scheduleAgeMs = report(Self.scheduledKey)?.ageMs
-        copyAgeMs = report(Event.copied.key)?.ageMs
         intervalMs = report(Self.intervalKey).flatMap { UInt64($0.text) }
+        guard let copy = report(Event.copied.key) else { return }
+        haveCopiesEnded =
+            errors[.copied] == nil && intervalMs.map { copy.ageMs > Self.ttlMs(forIntervalMs: $0) } == true
+        copyAgeMs = haveCopiesEnded ? nil : copy.ageMs
     }
 
     /// Stores that a step of the named backup has ended now.
@@ -119,11 +125,7 @@ package struct BackupStatus: Hashable, Sendable {
     {
         _ = try await client.compareAndSet(scheduledKey, [], if: .absent)
         try await client.put(intervalKey, Array(String(intervalMs).utf8), ttlMs: ttlMs(forIntervalMs: intervalMs))
-        if withCopies {
-            _ = try await client.compareAndSet(Event.copied.key, [], if: .absent)
-        } else {
-            try await client.delete(Event.copied.key)
-        }
+        if withCopies { _ = try await client.compareAndSet(Event.copied.key, [], if: .absent) }
     }
 
     private static func ttlMs(forIntervalMs intervalMs: UInt64) -> UInt64 {
