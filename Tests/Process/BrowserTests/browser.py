@@ -18,6 +18,8 @@ import time
 ANSWER_SECONDS_MAX = 30
 # How long `expect` waits, and how often it looks, in seconds.
 EXPECT_SECONDS_MAX, EXPECT_POLL_SECONDS = 60, 0.25
+# What Chromium says, depending on the step of a navigation that a command meets.
+PAGE_REPLACED_WORDS = ("target navigated", "execution context", "cannot find context", "not attached to an active page")
 
 
 class BrowserError(Exception):
@@ -170,7 +172,7 @@ class Browser:
             if message.get("id") == self._number:
                 if "error" in message:
                     text = message["error"]["message"]
-                    is_replaced = "target navigated" in text or "execution context" in text.lower()
+                    is_replaced = any(words in text.lower() for words in PAGE_REPLACED_WORDS)
                     raise (PageReplaced if is_replaced else BrowserError)(f"{method}: {text}")
                 return message["result"]
             self._note(message)

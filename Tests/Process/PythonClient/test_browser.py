@@ -92,7 +92,7 @@ def queues(other):
 
 def test_the_queues_page_on_a_phone_with_limited_grants(phone, gateway, other, queues):
     def click(selector):
-        kit.eventually(lambda: phone.on(f"{selector}:not(:disabled)", "checkVisibility()"))
+        phone.expect(selector, lambda: phone.on(f"{selector}:not(:disabled)", "checkVisibility()"), True)
         phone.on(selector, "click()")
 
     def open_queue(name):

@@ -59,8 +59,12 @@ class Workload:
     """Waves of concurrent calls. Each write has a key or value of its own, so that its effects can be counted."""
 
     def __init__(self, client, topic, seed, **options):
-        self._topic, self.calls, self._futures = topic, [], []
-        dice = random.Random(seed)
+        self._client, self._topic, self._dice, self._options = client, topic, random.Random(seed), options
+        self.calls, self._futures = [], []
+        self.start_waves()
+
+    def start_waves(self):
+        client, topic, dice, options = self._client, self._topic, self._dice, self._options
         for _ in range(12):
             numbers = range(len(self.calls), len(self.calls) + dice.choice([1, 5, 40]))
             wave = [(dice.choices(["get", "put", "publish", "increment"], [3, 3, 3, 1])[0], number) for number in numbers]
@@ -116,6 +120,12 @@ def test_under_passing_faults_no_write_ends_as_unknown_although_others_overwrite
     # The client notices a dropped exchange only after ten seconds.
     proxy.drops_max, proxy.after_forwarding = 1, overwrite
     workload = Workload(connect(proxy.url, timeout=60), topic, 3)
+    # A client has no write ids before its first response, which may come after the last wave.
+    for _ in range(5):
+        workload.outcomes()
+        if overwritten and len(proxy.faults) == 4:
+            break
+        workload.start_waves()
     assert [outcome for outcome in workload.outcomes() if outcome.raises] == []
     assert workload.effects(other) == {number: 7 if number in overwritten else 1 for method, number in workload.calls if method != "get"}
     assert overwritten and set(proxy.faults) == {"stall", "reset", "drop", "slow"}
