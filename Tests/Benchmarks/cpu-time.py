@@ -125,6 +125,7 @@ WORKLOADS = {
     "python-own-key": python(PYTHON_CALLS, "put(f'python:{count}', count, idempotency_key=os.urandom(16).hex())"),
     "python-default": python(PYTHON_CALLS, "put(f'python:{count}', count)"),
     "python-no-key": python(PYTHON_CALLS, "put(f'python:{count}', count, idempotency_key=False)"),
+    "python-create": python(PYTHON_CALLS, "put(os.urandom(8).hex(), count, if_absent=True)"),
     "python-publish": python(PYTHON_CALLS, "publish('python', count)"),
     "python-update": python(PYTHON_CALLS, "update('python', lambda value: value + 1)"),
     "python-get-and-put-if": python(PYTHON_CALLS, "put('python', count, if_version=client.get('python').version)"),

@@ -20,27 +20,43 @@ import aiohttp
 import asyncpg
 import nats
 import peer_systems
+import sites
 import stormo
 from figures_kit import launcher
 from peer_systems import START_SECONDS_MAX, System
 
 FAILURES = (OSError, stormo.StormoError, aiohttp.ClientError, asyncpg.PostgresError, nats.errors.Error)
+# Places in /proc/PID/stat, after the program's name.
+PARENT, SESSION, USER_TICKS, SYSTEM_TICKS = 1, 3, 11, 12
 
 
 class DelayedSystem(System):
-    """Delays each sync of the Nth server that it launches by the Nth of `delays_ms`."""
+    """Delays each sync of the Nth server that it launches by the Nth of `delays_ms`. With `options.sites`, it runs on the Nth site."""
 
     failures = FAILURES
 
     def __init__(self, options: argparse.Namespace, folder: pathlib.Path, stack: contextlib.AsyncExitStack, delays_ms: list[float]) -> None:
         super().__init__(options, folder, stack, keys=1)
         self.delays_ms = delays_ms
+        self.hosts = sites.ADDRESSES if options.sites else ("127.0.0.1",) * 3
 
     def launch(self, *command: object, user: str | None = None) -> subprocess.Popen[bytes]:
         if delay_ms := next(iter(self.delays_ms[len(self.pids) :]), 0):
             injection = f"inject=fsync,fdatasync:delay_exit={round(delay_ms * 1000)}"
             command = ("strace", "-f", "--seccomp-bpf", "-qq", "-o", os.devnull, "-e", "trace=fsync,fdatasync", "-e", injection, *command)
-        return super().launch(*command, user=user)
+        site = next(iter(self.options.sites[len(self.pids) :]), ())
+        return super().launch(*site, *command, user=user)
+
+    def cpu_seconds(self) -> float:
+        """The CPU time of the servers and their children so far."""
+        ticks = 0
+        for path in pathlib.Path("/proc").glob("[0-9]*/stat"):
+            with contextlib.suppress(OSError):
+                fields = path.read_text().rpartition(")")[2].split()
+                # PostgreSQL's children start sessions of their own.
+                if {int(fields[PARENT]), int(fields[SESSION])} & set(self.pids):
+                    ticks += int(fields[USER_TICKS]) + int(fields[SYSTEM_TICKS])
+        return ticks / os.sysconf("SC_CLK_TCK")
 
     async def once_started(self, attempt: Callable[[], Awaitable[Any]]) -> Any:
         """Returns the result of the first `attempt` that does not fail."""
@@ -55,7 +71,7 @@ class DelayedSystem(System):
 
     async def rest(self) -> float:
         """Lets the syncs that follow a response end, and returns the time."""
-        await asyncio.sleep(max(self.delays_ms) * 5 / 1000 + 0.02)
+        await asyncio.sleep(self.options.rest or max(self.delays_ms + self.options.rtt_ms) * 5 / 1000 + 0.02)
         return time.monotonic()
 
 
@@ -65,13 +81,16 @@ class Stormo(DelayedSystem):
     name = "Stormo"
 
     async def open(self) -> None:
-        addresses = launcher.free_addresses(3 + self.options.gateways)
-        seeds, token = ("--seeds", ",".join(addresses[:3])), os.urandom(16).hex()
-        for index, address in enumerate(addresses[:3]):
-            self.launch(self.options.program, "node", "--name", f"n{index}", "--listen", address, "--data", f"n{index}", *seeds)
+        ports = launcher.free_ports(3 + self.options.gateways)
+        nodes = [f"{host}:{port}" for host, port in zip(self.hosts, ports[:3], strict=True)]
+        seeds, token = ("--seeds", ",".join(nodes)), os.urandom(16).hex()
+        program = ("env", *([f"STORMO_SECRET={os.urandom(32).hex()}"] if self.options.sites else []), f"ADMIN_TOKEN={token}", self.options.program)
+        for index, address in enumerate(nodes):
+            place = ("--zone", f"z{index}", "--insecure") if self.options.sites else ()
+            self.launch(*program, "node", "--name", f"n{index}", "--listen", address, "--data", f"n{index}", *seeds, *place)
         self.clients = []
-        for address in addresses[3:]:
-            self.launch("env", f"ADMIN_TOKEN={token}", self.options.program, "gateway", "--listen", address, *seeds)
+        for address in (f"127.0.0.1:{port}" for port in ports[3:]):
+            self.launch(*program, "gateway", "--listen", address, *seeds)
             self.client = await self.stack.enter_async_context(stormo.AsyncClient(f"http://{address}", token=token))
             self.clients.append(self.client)
             await self.once_started(lambda: self.client.put("stock", 10**9))
@@ -102,6 +121,9 @@ class Stormo(DelayedSystem):
 
     async def increment(self, number: int) -> None:
         await self.client.increment(f"count{number}")
+
+    async def increment_some(self, number: int) -> None:
+        await self.increment(number % 1000)
 
     async def lock(self, number: int) -> float:
         start = time.monotonic()
@@ -169,6 +191,9 @@ class Postgres(DelayedSystem):
     async def increment(self, number: int) -> None:
         await self.run(f"insert into kv values ('count{number}', 1) on conflict (k) do update set v = kv.v + 1")
 
+    async def increment_some(self, number: int) -> None:
+        await self.increment(number % 1000)
+
     async def append(self, number: int) -> None:
         await self.run(f"insert into records (v) values ({number})")
 
@@ -182,22 +207,30 @@ class Postgres(DelayedSystem):
 
 
 class Etcd(DelayedSystem, peer_systems.Etcd):
-    """Called through its leader's JSON interface."""
+    """Called through the JSON interface of its first member. That one leads, unless the members are on several sites."""
 
     async def open(self) -> None:
-        self.start()
-        url = f"http://127.0.0.1:{next(filter(self.is_leader, self.ports))}"
-        self.http = await self.stack.enter_async_context(aiohttp.ClientSession(url, raise_for_status=True))
+        self.launch_members(self.hosts)
+        self.http = await self.stack.enter_async_context(aiohttp.ClientSession(raise_for_status=True))
         await self.once_started(lambda: self.overwrite(0))
+        await self.once_started(lambda: self.move_leader(self.options.leader if self.options.sites else 0))
         self.leases = [(await self.post("lease/grant", TTL=3600))["ID"] for _ in range(self.options.tasks)]
 
-    async def post(self, path: str, **body: object) -> Any:
-        async with self.http.post(f"/v3/{path}", json=body) as response:
+    async def move_leader(self, member: int) -> None:
+        states = [await self.post("maintenance/status", index) for index in range(3)]
+        ids = [state["header"]["member_id"] for state in states]
+        await self.post("maintenance/transfer-leadership", ids.index(states[0]["leader"]), targetID=ids[member])
+
+    async def post(self, path: str, member: int = 0, **body: object) -> Any:
+        async with self.http.post(f"{self.urls[member]}/v3/{path}", json=body) as response:
             return await response.json(content_type=None)
 
     @staticmethod
     def entry(key: str) -> dict[str, str]:
         return {"key": base64.b64encode(key.encode()).decode(), "value": "MQ=="}
+
+    async def read(self, number: int) -> None:
+        await self.post("kv/range", key=self.entry(f"k{number}")["key"])
 
     async def overwrite(self, number: int) -> None:
         await self.post("kv/put", **self.entry(f"k{number}"))

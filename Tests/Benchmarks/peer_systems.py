@@ -265,12 +265,17 @@ class Etcd(DrivenSystem):
     PUT, RANGE, TXN, STATUS = (grpc_headers(b"/etcdserverpb." + method) for method in (b"KV/Put", b"KV/Range", b"KV/Txn", b"Maintenance/Status"))
 
     def start(self):
+        self.launch_members(["127.0.0.1"] * 3)
+        # The first election is not part of the time to load.
+        self.connect().socket.close()
+
+    def launch_members(self, hosts):
         (self.version,) = groups(r"etcd Version: (\S+)", output(self.tool("etcd"), "--version"))
         ports = launcher.free_ports(6)
         self.ports = ports[:3]
-        members = {f"e{index}": f"http://127.0.0.1:{port}" for index, port in enumerate(ports[3:])}
-        for (name, peer_url), port in zip(members.items(), self.ports, strict=True):
-            url = f"http://127.0.0.1:{port}"
+        members = {f"e{index}": f"http://{hosts[index]}:{port}" for index, port in enumerate(ports[3:])}
+        self.urls = [f"http://{host}:{port}" for host, port in zip(hosts, self.ports, strict=True)]
+        for (name, peer_url), url in zip(members.items(), self.urls, strict=True):
             self.launch(
                 *(self.tool("etcd"), "--name", name, "--data-dir", name, "--logger", "zap", "--log-level", "error"),
                 *("--listen-client-urls", url, "--advertise-client-urls", url),
@@ -279,8 +284,6 @@ class Etcd(DrivenSystem):
                 # Every revision is kept, and the default quota is 2 GiB.
                 *(("--quota-backend-bytes", 16 << 30) if self.options.large else ()),
             )
-        # The first election is not part of the time to load.
-        self.connect().socket.close()
 
     def is_leader(self, port):
         with GrpcSession(port) as session:

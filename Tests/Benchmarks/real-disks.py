@@ -3,13 +3,15 @@
 
     Tests/Benchmarks/real-disks.py .build/release/stormo
     Tests/Benchmarks/real-disks.py .build/release/stormo --tables syncs --rows lock,hot_lock --peers etcd
+    unshare --net Tests/Benchmarks/real-disks.py .build/release/stormo --rtt-ms 2,60,60
 
 The tables are:
   syncs      every sync takes --sync-ms longer, beside etcd, PostgreSQL and NATS
   slow-disk  the syncs of one node take --slow-ms longer, beside a cluster without delays
   freeze     each node in turn falls silent without closing its connections, as in a power cut
+  sites      the servers stand on three sites, beside etcd; --rtt-ms chooses this table alone, which needs root
 
-The script starts every server itself, on loopback. It needs strace and Debian's postgresql, and installs the other peers as peers.py
+The script starts every server itself, on loopback or in network namespaces. It needs strace and Debian's postgresql, and installs the other peers as peers.py
 does. All tables take about five minutes, in which the machine should be otherwise idle. It exits with 1 if a call of Stormo failed."""
 
 import argparse
@@ -31,6 +33,7 @@ import time
 from collections.abc import AsyncIterator, Callable, Collection
 from typing import Any
 
+import sites
 from figures_kit import (
     HERE,
     PAGE,
@@ -70,6 +73,10 @@ ROWS = {
     "order": Row("transaction with a key and a record", "order"),
     "shop": Row("the shop's transaction", "buy"),
     "many_puts": Row("independent puts", "overwrite", is_rate=True),
+    "many_creates": Row("independent puts if absent", "insert", is_rate=True),
+    "many_increments": Row("increments of a thousand keys", "increment_some", is_rate=True),
+    "many_locks": Row("independent locks", "lock", is_rate=True),
+    "many_delayed": Row("independent delayed records", "delay", is_rate=True),
     "many_orders": Row("independent transactions", "order", is_rate=True),
     "hot_counter": Row("increments of one key", "increment", is_rate=True, has_one_key=True),
     "hot_shop": Row("the shop with one item", "buy", is_rate=True),
@@ -93,7 +100,7 @@ class Sample:
         self.system, self.row = system, row
         self.times_ms: list[float] = []
         self.errors: collections.Counter[str] = collections.Counter()
-        self.value = 0.0
+        self.value = self.cpu_us = 0.0
 
     async def call(self, is_timed_whole: bool = True) -> None:
         start, seconds = time.monotonic(), None
@@ -116,19 +123,22 @@ class Sample:
 
     async def measure(self, options: argparse.Namespace) -> "Sample":
         if self.row.is_rate:
-            start = await self.system.rest()
+            await self.system.rest()
+            spent, start = self.system.cpu_seconds(), time.monotonic()
             await self.repeat(options.tasks, options.seconds)
             self.value = (len(self.times_ms) - self.errors.total()) / (time.monotonic() - start)
+            self.cpu_us = 1e6 * (self.system.cpu_seconds() - spent) / len(self.times_ms)
         else:
             for _ in range(options.calls):
                 await self.system.rest()
                 await self.call(is_timed_whole=False)
-            self.value = statistics.median(self.times_ms)
+            # Between sites, a call's time depends on its key's place, and a median would hide the far keys.
+            self.value = (statistics.mean if options.sites else statistics.median)(self.times_ms)
         progress(f"{self.row.title}: {self.system.name} {self}")
         return self
 
     def __str__(self) -> str:
-        unit = f"/s, longest {number(max(self.times_ms))} ms" if self.row.is_rate else " ms"
+        unit = f"/s, {number(self.cpu_us)} µs, longest {number(max(self.times_ms))} ms" if self.row.is_rate else " ms"
         return number(self.value) + unit + "".join(f", {count} × {name}" for name, count in self.errors.items())
 
 
@@ -146,8 +156,8 @@ async def running(name: str, options: argparse.Namespace, rows: list[Row], delay
 
 async def measure(name: str, options: argparse.Namespace, rows: list[Row], delays_ms: list[float]) -> tuple[str, dict[Row, Sample]]:
     async with running(name, options, rows, delays_ms) as system:
-        if len(set(delays_ms)) > 1:
-            await Sample(system, ROWS["publish"]).repeat(options.tasks, options.notice_seconds)
+        if len(set(delays_ms)) > 1 or options.sites:
+            await Sample(system, ROWS["order" if options.sites else "publish"]).repeat(options.tasks, options.notice_seconds)
         return system.name, {row: await Sample(system, row).measure(options) for row in rows if hasattr(system, row.method)}
 
 
@@ -163,6 +173,19 @@ async def syncs_table(options: argparse.Namespace) -> str:
         syncs = "" if row.is_rate or not options.sync_ms else f"{own[row].value / options.sync_ms:.1f}"
         lines.append([row.title, str(own[row]), syncs, *(f"{peer[row]} ({ratio(own[row], peer[row])})" if row in peer else "" for _, peer in peers)])
     return markdown(lines)
+
+
+async def sites_table(options: argparse.Namespace) -> str:
+    rows = [ROWS[name] for name in options.rows or ("get", "put", "increment", "lock", "publish", "order", "shop")]
+    names = ["stormo", *(name for name in options.peers if name == "etcd")]
+    with sites.connected(options.rtt_ms) as options.sites:
+        systems = [await measure(name, options, rows, [0, 0, 0]) for name in names]
+
+    def cell(sample: Sample) -> str:
+        return str(sample) if sample.row.is_rate else f"{sample} ({sample.value / max(options.rtt_ms):.2f})"
+
+    head = [f"round trips of {', '.join(f'{ms:g}' for ms in options.rtt_ms)} ms", *(f"{name} (÷ the longest)" for name, _ in systems)]
+    return markdown([head, *([row.title, *(cell(found[row]) if row in found else "" for _, found in systems)] for row in rows)])
 
 
 async def slow_disk_table(options: argparse.Namespace) -> str:
@@ -206,6 +229,13 @@ def some_of(choices: Collection[str]) -> Callable[[str], list[str]]:
     return parse
 
 
+def round_trips(text: str) -> list[float]:
+    values = [float(value) for value in text.split(",")]
+    if len(values) != 3 or min(values) <= 0:
+        raise argparse.ArgumentTypeError(f"expected three positive numbers, found {text}")
+    return values
+
+
 def parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("program", type=absolute)
@@ -215,17 +245,23 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument("--sync-ms", type=float, default=10, help="the delay in the table syncs (default: 10)")
     parser.add_argument("--slow-ms", type=float, default=30, help="the delay in the table slow-disk (default: 30)")
     parser.add_argument("--freeze-sync-ms", type=float, default=0, help="the delay in the table freeze (default: 0)")
+    parser.add_argument("--rest", type=float, default=0, help="seconds before each lone call, as in a quiet cluster")
+    parser.add_argument("--rtt-ms", type=round_trips, default=[], help="between the sites 0 and 1, 0 and 2, and 1 and 2; the client is on 0")
+    parser.add_argument("--leader", type=int, choices=(0, 1, 2), default=1, help="the site of etcd's leader (default: 1)")
     parser.add_argument("--calls", type=positive, default=21, help="lone calls of which the median is taken (default: 21)")
     parser.add_argument("--tasks", type=positive, default=32, help="concurrent tasks for a rate (default: 32)")
     parser.add_argument("--seconds", type=positive, default=3, help="length of a run for a rate (default: 3)")
-    parser.add_argument("--notice-seconds", type=positive, default=30, help="load in which the cluster can notice its slow disk (default: 30)")
+    parser.add_argument("--notice-seconds", type=positive, default=30, help="load in which the cluster can notice its slow disk or distant site (default: 30)")
     parser.add_argument("--nodes", type=int, choices=(1, 2, 3), default=3, help="how many nodes are frozen in turn (default: 3)")
     parser.add_argument("--tools", type=absolute, default=TOOLS, help="where the peers are installed (default: .build/peers)")
     parser.add_argument("--update", action="store_true", help="write the tables into docs/benchmarks/README.md")
+    parser.set_defaults(sites=[])
     options = parser.parse_args()
+    if options.update and (options.rtt_ms or options.rest):
+        parser.error("--update writes the tables of a busy cluster on one site")
     if not os.access(options.program, os.X_OK):
         parser.error(f"{options.program} is not a program")
-    if min(options.sync_ms, options.slow_ms, options.freeze_sync_ms) < 0:
+    if min(options.sync_ms, options.slow_ms, options.freeze_sync_ms, options.rest) < 0:
         parser.error("a delay cannot be negative")
     if not shutil.which("strace"):
         parser.error("strace is missing: apt-get install strace")
@@ -237,10 +273,12 @@ def main() -> None:
     prepare_process()
     install(options.tools)
     sys.path[:0] = map(str, [HERE.parents[1] / "clients/python/src", *options.tools.glob("python/lib/*/site-packages")])
-    parts = [f"Times are medians of {options.calls} lone calls, and rates are of {options.tasks} tasks for {options.seconds} s, on {machine()}.\n"]
+    average = "means" if options.rtt_ms else "medians"
+    rates = f"Rates are of {options.tasks} tasks for {options.seconds} s, with the servers' CPU time per call"
+    parts = [f"Times are {average} of {options.calls} lone calls. {rates}, on {machine()}.\n"]
     print(parts[0])
-    for name in options.tables:
-        parts.append(asyncio.run(TABLES[name](options)))
+    for table in [sites_table] if options.rtt_ms else [TABLES[name] for name in options.tables]:
+        parts.append(asyncio.run(table(options)))
         print(parts[-1], flush=True)
     if options.update:
         PAGE.write_text(BLOCK.sub(lambda _: "\n".join(["", *parts, ""]), PAGE.read_text()))

@@ -35,6 +35,8 @@ package struct CoreLimits: Sendable {
     /// How far the persisted ballot ceiling runs ahead of the clock, in milliseconds. A restarted node proposes nothing
     /// until its clock has passed the ceiling of the run before; a busy node writes one a half of this time.
     package var ballotCeilingLeadMs: UInt64 = 1_000
+    /// How long after its last write of a key a node with costly syncs keeps its ceiling ahead, in milliseconds.
+    package var ballotCeilingUpkeepMs: UInt64 = 600_000
 
     /// How often a change of the ring looks whether it can go on, in milliseconds.
     package var ringStepPauseMs: UInt64 = 200
@@ -74,6 +76,8 @@ package struct CoreLimits: Sendable {
     package var topics = Topics()
     /// When a disk counts as too slow.
     package var disk = Disk()
+    /// When a node counts as distant.
+    package var distance = Distance()
     /// Bounds of the ring.
     package var ring = Ring()
     /// Bounds of bringing replicas what they missed.

@@ -95,11 +95,10 @@ extension NodeContext {
         !links.missing.isEmpty || peers.connected.count < ring?.members.count ?? 0 || !links.dead.isEmpty
     }
 
-    /// Whether this node has too few connections to a key's replicas, while it is otherwise part of a working cluster. Another node
-    /// may then do better at once, or none can. A node that has lost most members may be connected again in a moment.
+    /// Whether this node has too few connections to a key's replicas, while it has enough for other keys. Another node
+    /// may then do better at once, or none can. A node without any quorum may be connected again in a moment.
     func isOutOfReach(_ key: Key) -> Bool {
         guard hasLostQuorum(of: key), let ring else { return false }
-        return links.hasCuts(at: identity.id)
-            || 2 * ring.members.count { peers.isConnected($0.id) } > ring.members.count
+        return links.hasCuts(at: identity.id) || ring.members.count { peers.isConnected($0.id) } >= ring.quorum
     }
 }

@@ -230,6 +230,14 @@ package enum Mutation: String, BreakableRule {
     case slowerDiskUnnoticed, trailsWithoutComparing
     /// A trailing follower stays out of the in-sync set when it is needed, or leaves a minority in it.
     case trailingFollowerStaysOut, trailingLeavesMinority
+    /// A trailing follower leaves an in-sync set whose other members may stand on one site.
+    case trailingLeavesOneZone
+    /// A node does not trail although it is far from the others, or trails although they are as far from each other.
+    case distanceUnnoticed, distantWithoutComparing
+    /// A distant node returns as soon as its link is quick for a moment, or still takes the holds of its keys.
+    case distantNodeReturnsAtOnce, holdsAtDistantReplica
+    /// A distant client gets no turn at a busy key, or one that outlasts its retry by far.
+    case distantClientStarves, distantTurnNeverEnds
 
     // Promises that move with their keys.
     /// A new owner lacks the floor that covers unstored promises, or is too old to copy it.

@@ -24,6 +24,7 @@ package struct Node {
     private var disk: DiskMonitor
     private var pins = BackupPins()
     private var diskComparison: DiskComparison
+    private var distances = DistanceComparison()
     private var rollbackPolicy: RollbackPolicy
     private var cachePeriod = CachePeriod()
     /// Ticks before this time of the monotonic clock may be left out. Any other input may move it to the past.
@@ -110,6 +111,7 @@ package struct Node {
             rollback.save(&context)
             context.promises.close(in: context.store)
         case .recordAges(let ages): context.recordAges = ages
+        case .roundTrip(let node, let ms): distances.record(roundTripMs: ms, to: node, &context)
         case .tick: tick()
         }
         settle()
@@ -138,9 +140,11 @@ package struct Node {
                 && rollback.isIdle(context) && context.space.isIdle && !topics.hasWaitingMoves
                 && !scrubber.isRunning && transactions.isIdle && context.links.isIdle && !pins.isPausing
             let dueMs = min(context.nowMs + context.limits.idleTickMs, partitions.nextTickMs, watches.nextTickMs)
-            nextTickMs = isIdle ? min(dueMs, timers.nextTickMs) : 0
-        // Idle nodes greet each other.
-        case .request(_, _, _, .ringRequest): break
+            nextTickMs = isIdle ? min(dueMs, timers.nextTickMs, context.nextCeilingUpkeepMs) : 0
+        // Idle nodes greet each other, and measure their distances.
+        case .request(_, _, _, .ringRequest), .request(_, _, _, .distanceReport), .request(_, _, _, .distantRequest),
+            .roundTrip:
+            break
         default: nextTickMs = 0
         }
     }
@@ -161,7 +165,9 @@ package struct Node {
         pins.tick(&context)
         if disk.tick(&context) { partitions.wake(.all) }
         if diskComparison.tick(&context) { partitions.wake(.all) }
+        if distances.tick(&context) { partitions.wake(.all) }
         rollback.tick(&context)
+        context.keepCeilingAhead()
         coordinator.resumeHeld(&context)
         coordinator.tickOperations(&context)
         transactions.tick(&context)
@@ -425,6 +431,9 @@ package struct Node {
                     ClusterState(
                         name: context.clusterName, answeredBy: context.identity.id, ring: context.ring,
                         members: context.peers.members)))
+        case .distantRequest:
+            let nodes = Array(context.peers.distant.prefix(2 * WireLimits.ringMembersMax))
+            context.reply(channel, request, .distantNodes(DistantNodes(nodes: nodes)))
         case .changeRing(let order): rings.changeRing(order, for: channel, request, &context)
         case .ringRequest: rings.answerRingRequest(header, to: channel, request, &context)
         case .pin(let pin): pins.pin(pin.id, logs: partitions.pinLogs(context), rollback, channel, request, &context)
@@ -468,6 +477,7 @@ package struct Node {
         case .diskProbe(let probe): disk.receive(probe, from: node, &context)
         case .diskProbed(let answer): disk.receive(answer, from: node, nowMs: context.nowMs)
         case .diskReport(let report): diskComparison.record(report, of: node, context)
+        case .distanceReport(let report): distances.record(report, of: node, nowMs: context.nowMs)
         case .spaceReport(let report): context.space.record(report, of: node, nowMs: context.nowMs)
         case .linkReport(let report):
             if context.links.record(report.unreached, of: node, nowMs: context.nowMs) { partitions.wake(.all) }
@@ -559,7 +569,8 @@ extension Node {
     /// What stands where at the moment, by name.
     package var gauges: [NodeStatistics.Item] {
         coordinator.gauges + partitions.gauges(context) + context.gauges + replica.gauges(context) + watches.gauges
-            + disk.gauges(context) + transactions.gauges(context) + pins.gauges + context.spaceGauges
+            + disk.gauges(context) + distances.gauges(context) + transactions.gauges(context) + pins.gauges
+            + context.spaceGauges
             + repair.gauges(context) + scrubber.statistics + timers.statistics(context)
     }
 }

@@ -109,6 +109,7 @@ struct NodeContext {
     mutating func freshBallot() -> Ballot? {
         let time = stamp()
         if Mutation.ballotsReused.isOn { return Ballot(time: time, node: identity.id) }
+        ceiling.usedMs = nowMs
         raiseCeiling(for: time)
         if ceiling.allows(time) { return Ballot(time: time, node: identity.id) }
         syncs.endDeferral()

@@ -78,6 +78,8 @@ package enum NodeInput: Sendable {
     case loaded(LoadID)
     /// The node's clock has begun or ceased to doubt a part of the cluster's time.
     case recordAges(RecordAges)
+    /// A peer has responded to a request for its clocks after so many milliseconds.
+    case roundTrip(to: NodeID, ms: UInt64)
     /// The node is about to stop: it gives its leaderships to others.
     case leaving
     /// Time has passed. Due every 10 ms, from `Node.nextTickMs` on.

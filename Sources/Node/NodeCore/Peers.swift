@@ -29,7 +29,9 @@ struct Peers {
     /// The nodes that have withdrawn because their disks are slow (`DiskMonitor`); this node may be among them.
     private(set) var withdrawn: [NodeID] = []
     /// The nodes whose disks are many times slower than the others (`DiskComparison`); this node may be among them.
-    private(set) var trailing: [NodeID] = []
+    private(set) var slowerDisks: [NodeID] = []
+    /// The nodes that are many times farther from a quorum than the others (`DistanceComparison`); this node may be among them.
+    private(set) var distant: [NodeID] = []
 
     /// Counts the changes of members and connections.
     private(set) var changes = 0
@@ -69,7 +71,9 @@ struct Peers {
 
     mutating func set(withdrawn: [NodeID]) { self.withdrawn = withdrawn }
 
-    mutating func set(trailing: [NodeID]) { self.trailing = trailing }
+    mutating func set(slowerDisks: [NodeID]) { self.slowerDisks = slowerDisks }
+
+    mutating func set(distant: [NodeID]) { self.distant = distant }
 
     mutating func set(_ node: NodeID, features: ProtocolFeatures) {
         self.features[node] = features
@@ -111,7 +115,11 @@ struct Peers {
         !sharedFeatures.contains(feature) && features.values.contains { !$0.contains(feature) }
     }
 
-    func isTrailing(_ node: NodeID) -> Bool { trailing.contains(node) }
+    var hasTrailing: Bool { !slowerDisks.isEmpty || !distant.isEmpty }
+
+    func isTrailing(_ node: NodeID) -> Bool { slowerDisks.contains(node) || isDistant(node) }
+
+    func isDistant(_ node: NodeID) -> Bool { distant.contains(node) }
 
     /// What the membership says of a node; nil when it has not met it.
     func state(of node: NodeID) -> MemberState? { members.first { $0.identity.id == node }?.state }

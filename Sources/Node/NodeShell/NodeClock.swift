@@ -5,6 +5,12 @@ import WireTransport
 
 /// Drives a node's `ClusterClock`: reads the host's clocks, asks the other nodes for theirs, and stores the agreed time.
 struct NodeClock {
+    enum Reception {
+        case otherFrame
+        case unrequested
+        case timed(roundTripMs: UInt64)
+    }
+
     private static let reviewIntervalMs: UInt64 = 100
     /// Any id that no operation uses will do, because responses are recognised by their type.
     private static let requestID = Node.foreignRequest(1)
@@ -12,7 +18,6 @@ struct NodeClock {
     private var cluster: ClusterClock
     private var agreed: AgreedTime
     private var notes = ClockNotes()
-    private var roundTrips = RoundTrips()
     /// When each unanswered request was sent. A connection carries one at a time, so a response cannot be taken for a later one's.
     private var sentMs: [ObjectIdentifier: UInt64] = [:]
     private var nextPollMs: UInt64 = 0
@@ -38,10 +43,7 @@ struct NodeClock {
 
     var standing: NodeTime.Standing { cluster.standing }
     var reading: TimeReading { cluster.reading(at: Self.host) }
-    var statistics: [NodeStatistics.Item] {
-        let roundTrip = roundTrips.typicalMs(atMs: SystemClock.monotonicMs).map { Statistic.peerRoundTrip.item($0) }
-        return cluster.statistics + [roundTrip].compactMap(\.self)
-    }
+    var statistics: [NodeStatistics.Item] { cluster.statistics }
 
     /// A request can be the first thing that a woken node sees, so this looks for a suspension too.
     mutating func now() -> NodeTime {
@@ -111,8 +113,8 @@ struct NodeClock {
         return (connection.features.timeRequest ?? .peersRequest, Self.requestID)
     }
 
-    /// Returns false if the frame is not a response to `beginRequest`.
-    mutating func receive(_ frame: Frame, on connection: Connection) -> Bool {
+    /// Takes in a response to `beginRequest`.
+    mutating func receive(_ frame: Frame, on connection: Connection) -> Reception {
         var found = TimeReading(frame.message)
         if case .peers(let report) = frame.message {
             let timeMs = frame.header.time.milliseconds
@@ -120,13 +122,12 @@ struct NodeClock {
                 hostMs: report.clockMs, timeMs: timeMs, decidedMs: 0, floorMs: timeMs, isFloorAgreed: false,
                 leads: LeadHistory())
         }
-        guard let reading = found else { return false }
-        guard let sentMs = sentMs.removeValue(forKey: ObjectIdentifier(connection)) else { return true }
+        guard let reading = found else { return .otherFrame }
+        guard let sentMs = sentMs.removeValue(forKey: ObjectIdentifier(connection)) else { return .unrequested }
         let receivedMs = SystemClock.monotonicMs
         cluster.record(reading, of: connection.peer.id, sentMs: sentMs, receivedMs: receivedMs)
-        roundTrips.record(of: connection.peer.id, sentMs: sentMs, receivedMs: receivedMs)
         if !standing.isKnown { nextReviewMs = 0 }
-        return true
+        return .timed(roundTripMs: receivedMs - sentMs)
     }
 
     mutating func forget(_ connection: Connection) { sentMs[ObjectIdentifier(connection)] = nil }

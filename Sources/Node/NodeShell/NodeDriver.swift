@@ -272,7 +272,8 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
         guard !isStopped else { return }
         core.handle(input, at: updateTime())
         perform()
-        finishTurn()
+        // The task that ends a turn with reads is already queued, and then serves both.
+        if !isTurnEndDue { finishTurn() }
     }
 
     /// Does what the core has said. Frames are only encoded here; they leave with the end of the turn.
@@ -524,7 +525,11 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
         let written = storage.latest
         if frame.header.flags.contains(.answer) {
             if case .pong = frame.message { return observer.ponged(peer, frame.header.requestID) }
-            if clock.receive(frame, on: connection) { return }
+            switch clock.receive(frame, on: connection) {
+            case .otherFrame: break
+            case .unrequested: return
+            case .timed(let roundTripMs): return handle(.roundTrip(to: peer, ms: roundTripMs))
+            }
             observer.begin(answerOf: peer, frame.header.requestID, for: core.client(of: frame.header.requestID))
             core.handle(.answer(from: peer, frame.header, frame.message), at: updateTime())
         } else if isDraining, connection.purpose == .client {

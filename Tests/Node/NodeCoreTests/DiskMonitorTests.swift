@@ -66,7 +66,9 @@ import Wire
     }
 
     @Test func slowNodesDoNotKeepEachOtherWriting() throws {
-        let scene = try TopicScene()
+        var limits = CoreLimits()
+        limits.ballotCeilingUpkeepMs = 2_000
+        let scene = try TopicScene(limits: limits)
         for node in 0..<3 { scene.cluster.setSync(of: node, toMs: 150) }
         write(scene, through: 0, forMs: 3_000)
         scene.cluster.run(forMs: 5_000)

@@ -4,7 +4,7 @@ import Wire
 
 @testable import Simulation
 
-/// The syncs in sequence of each request to a node (docs/internals/syncs.md). A sync here takes longer than all of a request's messages.
+/// The syncs and round trips in sequence of each request to a node (docs/internals/syncs.md). A sync here takes longer than all of a request's messages.
 @Suite struct SyncCountTests {
     enum Request: CaseIterable {
         case get, put, delete, putIfAbsent, compareAndSet, refusedOnAbsentKey, acquire, publish
@@ -12,12 +12,17 @@ import Wire
     }
 
     private static let syncMs: UInt64 = 60
-    private let scene = TransactionCluster.current()
+    // The default's ten minutes take long to simulate.
+    private let scene = busyCluster(upkeepMs: 65_000)
 
-    init() {
-        scene.cluster.syncMs = Self.syncMs...Self.syncMs
+    private static func busyCluster(upkeepMs: UInt64) -> TransactionCluster {
+        var limits = CoreLimits()
+        limits.ballotCeilingUpkeepMs = upkeepMs
+        let scene = TransactionCluster.current(limits: limits)
+        scene.cluster.syncMs = syncMs...syncMs
         scene.cluster.weather.delayMs = 1...1
         scene.publishSteadily(forMs: 2_000)
+        return scene
     }
 
     private func message(_ request: Request, on key: Key) throws -> Message {
@@ -43,11 +48,15 @@ import Wire
     }
 
     private func syncs(of request: Request, on key: Key, at node: Int, afterRestMs restMs: UInt64) throws -> UInt64 {
+        try time(of: request, on: key, at: node, afterRestMs: restMs) / Self.syncMs
+    }
+
+    private func time(of request: Request, on key: Key, at node: Int, afterRestMs restMs: UInt64) throws -> UInt64 {
         let message = try message(request, on: key)
         scene.cluster.run(forMs: restMs)
         let beganMs = scene.cluster.nowMs
         #expect(try #require(scene.ask(message, at: node)).errorCode == nil)
-        return (scene.cluster.nowMs - beganMs) / Self.syncMs
+        return scene.cluster.nowMs - beganMs
     }
 
     @Test(arguments: zip(Request.allCases, [0, 1, 1, 1, 1, 0, 1, 1, 0, 2, 3] as [UInt64]))
@@ -62,21 +71,52 @@ import Wire
         #expect(Set(counts.dropFirst()) == [expected], "\(counts)")
     }
 
+    @Test(arguments: zip([Request.put, .acquire, .publish, .publishingTransaction], [1, 1, 1, 3] as [UInt64]))
+    func `a rest of up to a minute adds no sync`(request: Request, expected: UInt64) throws {
+        scene.cluster.skipsIdleTicks = true
+        let node = try #require(scene.log()).primary
+        let counts = try [1_100, 2_300, 3_700, 5_100, 9_900, 31_000, 60_000].map {
+            try syncs(of: request, on: Key("k\($0)"), at: node, afterRestMs: $0)
+        }
+        // A request may arrive during the sync of a ceiling.
+        #expect(counts.sorted()[counts.count / 2] == expected && counts.allSatisfy { $0 <= expected + 1 }, "\(counts)")
+    }
+
     @Test(
         arguments: [(Request.put, 2), (.putIfAbsent, 3), (.publish, 1), (.publishingTransaction, 5)]
             as [(Request, UInt64)])
     func `an idle cluster first raises its ballot ceilings`(request: Request, expected: UInt64) throws {
+        scene.cluster.skipsIdleTicks = true
         let node = try #require(scene.log()).primary
-        #expect(try syncs(of: request, on: Key("k"), at: node, afterRestMs: 5_000) == expected)
+        let restMs = scene.cluster.limits.ballotCeilingUpkeepMs + 5_000
+        #expect(try syncs(of: request, on: Key("k"), at: node, afterRestMs: restMs) == expected)
     }
 
-    @Test func `deferred entries reach the disk without a request, and then the disks rest`() {
+    @Test(arguments: [0, 65_000] as [UInt64])
+    func `deferred entries reach the disk without a request, and then the disks rest`(upkeepMs: UInt64) {
+        let scene = Self.busyCluster(upkeepMs: upkeepMs)
         scene.cluster.skipsIdleTicks = true
-        scene.cluster.run(forMs: 4_000)
+        scene.cluster.run(forMs: upkeepMs + 4_000)
         let written = scene.cluster.stores.map(\.latest)
         #expect(scene.cluster.stores.allSatisfy { !$0.hasUnsynced })
         scene.cluster.run(forMs: 3_000)
         #expect(scene.cluster.stores.map(\.latest) == written)
+    }
+
+    /// The primary coordinates, and is the first replica of the keys. A request to another node adds a round trip for each of these.
+    @Test(arguments: zip(Request.allCases, [1, 1, 1, 2, 2, 1, 2, 1, 2, 4, 5] as [UInt64]))
+    func `a request takes its number of round trips between equal sites`(request: Request, expected: UInt64) throws {
+        let roundTripMs: UInt64 = 40
+        scene.cluster.syncMs = 1...1
+        scene.cluster.weather.delayMs = roundTripMs / 2...roundTripMs / 2
+        let node = try #require(scene.log()).primary
+        let keys = (0...).lazy.map { Key("k\($0)") }.filter { key in
+            [key, Key(key.bytes + [1])].allSatisfy { scene.replicas(of: $0).first == node }
+        }
+        let counts = try Array(keys.prefix(4)).map {
+            try time(of: request, on: $0, at: node, afterRestMs: 300) / roundTripMs
+        }
+        #expect(Set(counts.dropFirst()) == [expected], "\(counts)")
     }
 
     @Test func `an image that lacks the last write is exposed`() {

@@ -51,7 +51,7 @@ import Wire
         func record(_ seconds: Range<UInt64>, _ milliseconds: [UInt64]) -> UInt64? {
             for second in seconds {
                 for (node, ms) in milliseconds.enumerated() {
-                    trips.record(of: NodeID(UInt64(node + 1)), sentMs: second * 1_000, receivedMs: second * 1_000 + ms)
+                    trips.record(ms, of: NodeID(UInt64(node + 1)), receivedMs: second * 1_000 + ms)
                 }
             }
             return trips.typicalMs(atMs: seconds.upperBound * 1_000)

@@ -122,6 +122,9 @@ struct FrameVector: Decodable {
                         prefix: [], after: [0x61], limit: 1, keysOnly: true, isDescending: false, deadBeforeMs: 5_000))
             ),
             ("linkReport", .linkReport(LinkReport(unreached: [NodeID(2), NodeID(3)]))),
+            ("distanceReport", .distanceReport(DistanceReport(quorumMs: 60, isDistant: true))),
+            ("distantRequest", .distantRequest),
+            ("distantNodes", .distantNodes(DistantNodes(nodes: [NodeID(3)]))),
             ("diskReport", .diskReport(DiskReport(syncUs: 30_000, isTrailing: true))),
             ("clockRequest", .clockRequest),
             (

@@ -64,7 +64,7 @@ import Wire
             55:fetch 56:fetched 57:offsetRequest 58:offsetAnswer 59:alterTopic 60:electPrimary 61:elected 63:forward 64:prepare 65:promise 66:accept 67:accepted 68:refused 69:replicaRead 70:replicaState \
             71:replicaScan 88:liveScan 72:replicaPage 73:subscribe 74:subscribed 75:changedKeys 76:changeInterests 77:signalRequest 78:signals 79:deleteIncarnation 80:append 81:appended 82:reconfigured 83:logQuery 84:logState 85:batchQuery 86:batchCopies 87:spaceReport 89:linkReport 96:bootstrapRequest \
             97:bootstrapVote 98:gossip 99:ringRequest 100:ringState 101:rangesTransferred 102:changeRing 103:ringPlan 104:forgetMember \
-            105:done 106:diskProbe 107:diskProbed 111:diskReport 108:clockRequest 109:clockReading 110:confirmClocks \
+            105:done 106:diskProbe 107:diskProbed 90:distanceReport 91:distantRequest 92:distantNodes 111:diskReport 108:clockRequest 109:clockReading 110:confirmClocks \
             112:rangeRequest 113:rangePage 114:treeRequest 115:tree 116:collect 117:collected \
             118:repairRequest 119:repairStatus 120:marks 121:extentsRequest 122:extents 123:topicCopiesRequest 126:timeRequest 127:timeReading 128:ping 129:pong 130:reachRequest 131:reach 132:aboutRequest 133:about \
             134:eventsRequest 135:events 136:historyRequest 137:history 138:tapRequest 139:tapped 140:countRequest \

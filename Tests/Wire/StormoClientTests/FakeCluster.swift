@@ -196,6 +196,7 @@ final class FakeNode: ConnectionDelegate {
         var received: [Message] = []
         var reads = 0
         var aheadMs: UInt64 = 0
+        var roundTripMs: Int64?
         var connections: [Connection] = []
         var closedCount = 0
         var hold: (@Sendable (@escaping @Sendable () -> Void) -> Void)?
@@ -222,6 +223,8 @@ final class FakeNode: ConnectionDelegate {
     func hold(_ hold: (@Sendable (@escaping @Sendable () -> Void) -> Void)?) { state.withLock { $0.hold = hold } }
     var isClockRight: Bool { state.withLock { $0.aheadMs == 0 } }
     func setClock(aheadMs: UInt64) { state.withLock { $0.aheadMs = aheadMs } }
+    /// Makes the node respond to requests for the time, after this delay.
+    func setRoundTrip(ms: Int64) { state.withLock { $0.roundTripMs = ms } }
     func setKnownRing(_ ring: Ring?) { state.withLock { $0.ring = ring } }
     var connectionCount: Int { state.withLock { $0.connections.count } }
     var closedCount: Int { state.withLock { $0.closedCount } }
@@ -283,7 +286,17 @@ final class FakeNode: ConnectionDelegate {
 
     func connection(_ connection: Connection, received frame: Frame) {
         // These nodes have no common time, as those of earlier releases.
-        if frame.message == .timeRequest { return }
+        if frame.message == .timeRequest {
+            guard let delayMs = state.withLock({ $0.roundTripMs }) else { return }
+            let reading = TimeReading(
+                hostMs: SystemClock.wallMs, timeMs: nil, decidedMs: 0, floorMs: 0, isFloorAgreed: false,
+                leads: LeadHistory())
+            connection.eventLoop.scheduleTask(in: .milliseconds(delayMs)) {
+                connection.send(.timeReading(reading), requestID: frame.header.requestID, answer: true)
+                connection.flush()
+            }
+            return
+        }
         store.state.withLock { $0.latest = max($0.latest, frame.header.time) }
         let script = state.withLock { state in
             if frame.message != .clusterRequest { state.received.append(frame.message) }

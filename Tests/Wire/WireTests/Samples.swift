@@ -117,6 +117,9 @@ enum Samples {
             .liveScan(LiveScan(prefix: [1], after: [], limit: 1, keysOnly: true, isDescending: false, deadBeforeMs: 5)),
             .linkReport(LinkReport(unreached: [NodeID(2), NodeID(3)])),
             .topicCopiesRequest(TopicCopiesRequest(after: [0, 1])),
+            .distanceReport(DistanceReport(quorumMs: 60, isDistant: true)),
+            .distantRequest,
+            .distantNodes(DistantNodes(nodes: [NodeID(3)])),
             .diskReport(DiskReport(syncUs: 30_000, isTrailing: true)),
             .diskProbed(DiskProbed(round: 7, syncMs: 2)), .clockRequest, .confirmClocks, .timeRequest,
             .timeReading(

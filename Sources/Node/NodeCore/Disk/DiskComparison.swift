@@ -34,8 +34,8 @@ struct DiskComparison {
             trailing.append(report.node)
         }
         trailing.sort()
-        guard trailing != context.peers.trailing else { return false }
-        context.peers.set(trailing: trailing)
+        guard trailing != context.peers.slowerDisks else { return false }
+        context.peers.set(slowerDisks: trailing)
         return true
     }
 

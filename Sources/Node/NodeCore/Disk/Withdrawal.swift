@@ -28,7 +28,7 @@ extension NodeContext {
     /// The replicas that a read asks last: the trailing ones, if the others suffice. They answer for a fresh write only after their sync.
     @inline(__always)
     func trailingReplicas(of operation: Operation) -> UInt64 {
-        guard !peers.trailing.isEmpty else { return 0 }
+        guard peers.hasTrailing else { return 0 }
         let set = operation.replicaSet
         let trailing = set.bits(peers.isTrailing)
         return set.isQuorum(set.bits(peers.isAvailable) & ~trailing) ? trailing : 0

@@ -72,7 +72,7 @@ extension NodeInput {
     /// Operations on keys must disturb no partition: reviews of topics make some all the time.
     var disturbed: Disturbed {
         switch self {
-        case .tick, .recordAges, .durable, .loaded, .channelClosed, .requests, .answer, .answers: .none
+        case .tick, .recordAges, .roundTrip, .durable, .loaded, .channelClosed, .requests, .answer, .answers: .none
         case .request(_, _, _, let message): message.disturbed
         case .peerUp, .peerFeatures, .peerDown, .peerStopped, .member, .seeds, .forgotten, .leaving: .all
         }

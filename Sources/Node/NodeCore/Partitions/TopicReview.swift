@@ -11,6 +11,8 @@ struct TopicReviews {
 struct Retention {
     /// Everything before the last of the batches that these find is deleted.
     var searches: [LogSearch] = []
+    /// The offset at which a restored log's records begin. What precedes it is deleted if that is one batch without records.
+    var restoredStart: Offset = 0
     /// Nothing from this offset on is deleted.
     let limit: Offset
 }
@@ -127,6 +129,8 @@ extension PartitionReplicas {
         if topic.retentionBytes > 0, bytes > topic.retentionBytes {
             retention.searches.append(.bytesBefore(bytes - topic.retentionBytes))
         }
+        let saved = register.origin?.ancestors.first?.offsets.dropFirst(Int(partition.id.index)).first
+        retention.restoredStart = saved?.lowerBound ?? 0
         primary.retention = retention
         applyRetention(partition.id, &context)
     }
@@ -137,10 +141,16 @@ extension PartitionReplicas {
             let facts = partition.log?.facts, !context.areLogsPinned
         else { return }
         let limit = retention.limit
-        let searches = retention.searches.map { StoreRead.find($0, id, limit: limit) }
+        let gapEnd = min(retention.restoredStart, limit)
+        let searches =
+            retention.searches.map { StoreRead.find($0, id, limit: limit) }
+            + (gapEnd > facts.firstOffset ? [StoreRead.bytes(id, from: facts.firstOffset, limit: gapEnd)] : [])
         guard context.areLoaded(searches, orPark: .job(.retention(id))) else { return }
         var first = facts.firstOffset
         do throws(StoreError) {
+            if gapEnd > first, try context.store.bytes(of: id, from: first, limit: gapEnd) == RecordBatch.headerBytes {
+                first = gapEnd
+            }
             for search in retention.searches {
                 let mark = try context.store.find(search, in: id, limit: limit)
                 first = max(first, mark?.base ?? limit)

@@ -3,8 +3,8 @@ import Wire
 /// Keeps ballots from being used twice. A ceiling ahead of the clock is made durable before ballots below it are given
 /// out, and after a restart none is given out until the clock has passed the ceiling of the run before.
 ///
-/// The lead is short, since a restarted node waits for it, and the ceiling is only raised while ballots are asked for: an
-/// idle node writes nothing.
+/// The lead is short, since a restarted node waits for it, and the ceiling is only raised while ballots are asked for, or were
+/// lately: an unused node writes nothing.
 struct BallotCeiling {
     /// Ballots of earlier runs are not above this.
     let floor: HybridTime
@@ -12,6 +12,8 @@ struct BallotCeiling {
     private var raising: (to: HybridTime, at: JournalSequence)?
     /// Operations that wait for a ballot.
     private var held: [OperationID] = []
+    /// When this node last gave out a ballot or stored a key, by the monotonic clock.
+    var usedMs: UInt64?
 
     init(recovered bytes: [UInt8]?) {
         floor =
@@ -70,6 +72,26 @@ struct BallotCeiling {
         var writer = ByteWriter(capacity: 8)
         writer.integer(time.rawValue)
         return writer.bytes
+    }
+}
+
+extension NodeContext {
+    /// When the ceiling has to be raised although no request needs it; `.max` if it may lapse.
+    ///
+    /// A lapsed ceiling costs the next write a sync at its coordinator and one at its replicas. The upkeep comes later than the
+    /// raise that a request would make, which shares that request's sync.
+    var nextCeilingUpkeepMs: UInt64 {
+        guard syncs.areCostly, let usedMs = ceiling.usedMs, nowMs < usedMs + limits.ballotCeilingUpkeepMs,
+            store.readOnlyReason == nil
+        else { return .max }
+        let dueMs = wallMs + limits.ballotCeilingLeadMs * 3 / 8
+        return nowMs + max(ceiling.persisted.milliseconds, dueMs) - dueMs
+    }
+
+    mutating func keepCeilingAhead() {
+        guard nextCeilingUpkeepMs <= nowMs else { return }
+        raiseCeiling(for: stamp())
+        syncs.endDeferral()
     }
 }
 

@@ -114,7 +114,7 @@ extension RegisterCoordinator {
 
     // MARK: Waiting and waking
 
-    private mutating func suspend(_ operation: Operation, _ context: inout NodeContext) {
+    mutating func suspend(_ operation: Operation, _ context: inout NodeContext) {
         operation.round = operations.nextRound(of: operation)
         (operation.phase, operation.asked) = (.awaitingRelease(untilMs: .max), 0)
         operation.hasMetIntent = true
@@ -216,7 +216,7 @@ extension NodeContext {
 
 extension Operation {
     /// The version that a compare-and-set expects.
-    fileprivate var expectedVersion: Ballot? {
+    var expectedVersion: Ballot? {
         switch goal {
         case .write(.put(_, _, .version(let version)), _), .write(.delete(.version(let version)), _): version
         default: nil

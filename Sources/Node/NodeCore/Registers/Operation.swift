@@ -138,7 +138,7 @@ final class Operation {
         case accepting(Commit)
         /// Waits for a moment before the next attempt.
         case pausing(untilMs: UInt64, Purpose)
-        /// A transaction holds its key. It is outside its `KeyQueue`, and a read tries again at this time.
+        /// A transaction holds its key, or a distant client has a turn. It is outside its `KeyQueue`, and tries again at this time.
         case awaitingRelease(untilMs: UInt64)
         /// Waits for pages, then for its unsettled keys.
         case scanning
@@ -180,7 +180,7 @@ final class Operation {
     var overwritten: [(OperationID, Ballot?)] = []
     /// Whether a majority reported its highest ballot before the first version was made.
     var hasQueriedBallots = false
-    /// Whether it has waited for a transaction.
+    /// Whether it has waited for a transaction or a distant client.
     var hasMetIntent = false
     /// No version that this operation makes is later.
     var versionBound: HybridTime?

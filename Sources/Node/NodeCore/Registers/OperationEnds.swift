@@ -51,6 +51,9 @@ extension RegisterCoordinator {
         case .scan, .fanOut, .read(.local): return
         default: if !wasSuspended { leaveQueue(operation, wasQueued: wasQueued, &context) }
         }
+        if !context.peers.distant.isEmpty, case .written(let answer) = result {
+            updateDistantTurns(after: operation, answer, &context)
+        }
         if !waiters.isEmpty { wakeWaiters(after: operation, result, &context) }
     }
 

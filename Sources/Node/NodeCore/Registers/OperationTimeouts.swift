@@ -6,6 +6,7 @@ extension RegisterCoordinator {
     mutating func tickOperations(_ context: inout NodeContext) {
         refuseOverdueScans(&context)
         collisions.dropIfOver(nowMs: context.nowMs)
+        distantTurns.dropUnused(nowMs: context.nowMs)
         guard operations.count > 0 else { return }
         for slot in operations.indices {
             guard let operation = operations.operation(at: slot) else { continue }

@@ -10,6 +10,7 @@ struct RegisterCoordinator {
     /// Those of one key take turns.
     var queues: [Key: KeyQueue] = [:]
     var waiters = IntentWaiters()
+    var distantTurns = DistantTurns()
     var promisedPaths = PromisedPaths()
     var collisions = Collisions()
     /// Operations that are answered and wait for their last replicas.
@@ -84,6 +85,7 @@ struct RegisterCoordinator {
         if case .queued = operation.phase, !Mutation.earlyRefusalKeepsTurn.isOn {
             operation.phase = .pausing(untilMs: .max, .restart)
         }
+        if !distantTurns.isEmpty, waitForDistantTurn(operation, &context) { return }
         if !waiters.isEmpty, operation.isConditional || operation.intent != nil, operation.carriedRelease == nil,
             waiters.mustWait(operation.id, on: operation.key)
         {

@@ -241,6 +241,7 @@ struct RegisterReplica {
         }
         // A node that loses its promises knows by the ceiling how high they may have been.
         context.raiseCeiling(for: state.promised.time)
+        context.ceiling.usedMs = context.nowMs
         let sequence = context.store.apply(.register(key, state))
         context.gate.wrote(key, sequence)
         context.promises.remove(key)

@@ -49,6 +49,6 @@ struct SpaceTally {
     private static func userBin(of key: Key) -> Int {
         let slash = UInt8(ascii: "/")
         let user = key.bytes.drop { $0 != slash }.dropFirst().prefix { $0 != slash }
-        return Int(XXH64.hash(Array(user)) % UInt64(userBins))
+        return Int(user.withUnsafeBytes { XXH64.hash($0) } % UInt64(userBins))
     }
 }

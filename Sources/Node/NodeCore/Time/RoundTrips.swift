@@ -11,19 +11,26 @@ package struct RoundTrips: Sendable {
 
     package init() {}
 
-    /// Both times are by the monotonic clock.
-    package mutating func record(of node: NodeID, sentMs: UInt64, receivedMs: UInt64) {
+    /// `receivedMs` is by the monotonic clock.
+    package mutating func record(_ roundTripMs: UInt64, of node: NodeID, receivedMs: UInt64) {
         peers.removeAll { $0.heardMs + Self.silenceMsMax < receivedMs }
         let earlierMs = peers.first { $0.node == node }?.latestMs ?? []
         peers.removeAll { $0.node == node }
-        peers.append((node, earlierMs.suffix(Self.keptPerPeer - 1) + [receivedMs - sentMs], receivedMs))
+        peers.append((node, earlierMs.suffix(Self.keptPerPeer - 1) + [roundTripMs], receivedMs))
+    }
+
+    /// The shortest of a peer's latest round trips; nil until it has answered often enough.
+    func bestMs(of node: NodeID, atMs nowMs: UInt64) -> UInt64? {
+        guard let peer = peers.first(where: { $0.node == node }), peer.latestMs.count == Self.keptPerPeer,
+            peer.heardMs + Self.silenceMsMax >= nowMs
+        else { return nil }
+        return peer.latestMs.min()
     }
 
     /// The round trip within which half of the peers have answered at least once lately; nil until one has answered often enough.
     /// A busy moment does not raise it, nor does one distant peer among two or more.
     package func typicalMs(atMs nowMs: UInt64) -> UInt64? {
-        let bestMs = peers.filter { $0.latestMs.count == Self.keptPerPeer && $0.heardMs + Self.silenceMsMax >= nowMs }
-            .compactMap { $0.latestMs.min() }.sorted()
-        return bestMs.isEmpty ? nil : bestMs[(bestMs.count - 1) / 2]
+        let allMs = peers.compactMap { bestMs(of: $0.node, atMs: nowMs) }.sorted()
+        return allMs.isEmpty ? nil : allMs[(allMs.count - 1) / 2]
     }
 }

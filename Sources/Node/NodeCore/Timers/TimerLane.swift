@@ -25,6 +25,11 @@ struct DueTimer {
         }
     }
 
+    /// The timer's own keys, which the transaction that fires it changes.
+    var keys: [Key] {
+        if case .record(let id, _, let waiting) = content, waiting.hasPointer { [key, id.pointer] } else { [key] }
+    }
+
     var topic: String {
         switch content {
         case .record(let id, _, _): id.topic
@@ -237,13 +242,7 @@ struct TimerLane {
     }
 
     private static func isOutOfReach(_ key: Key, _ cell: Cell, _ context: NodeContext) -> Bool {
-        guard context.hasLostPeers else { return false }
-        if case .record(let id, _, let waiting)? = DueTimer(key, cell)?.content, waiting.hasPointer,
-            context.isOutOfReach(id.pointer)
-        {
-            return true
-        }
-        return context.isOutOfReach(key)
+        context.hasLostPeers && (DueTimer(key, cell)?.keys ?? [key]).contains { context.isOutOfReach($0) }
     }
 
     private func horizonMs(_ context: NodeContext) -> UInt64 {

@@ -12,6 +12,14 @@ struct TimerRound {
         case dropReplaced
     }
 
+    private enum Phase {
+        /// Nil until the topic's register is read.
+        case readingTopic(TopicRegister?)
+        /// `spread` selects the partition of the records without a key.
+        case readingPrimaries(TopicRegister, spread: UInt64)
+        case moving
+    }
+
     /// A restore ends this long after it has finished a topic, in milliseconds, unless it is killed within its last writes.
     private static let restoreEndMs: UInt64 = 3_600_000
 
@@ -20,12 +28,10 @@ struct TimerRound {
     private(set) var failure: ErrorMessage?
     private(set) var hadConflict = false
     private let lane: Key
-    private var topic: TopicRegister?
+    private var phase = Phase.readingTopic(nil)
     private var pauses: [TimerPause] = []
     /// Why it is unknown whether the whole cluster is being restored.
     private var restoreDoubt: ErrorMessage?
-    /// Selects the partition of the records without a key; nil until the topic is known to take records.
-    private var spread: UInt64?
     /// By partition. They are read only while this node has cut links.
     private var primaries: [UInt32: NodeID] = [:]
     private var moves: [TimerMove] = []
@@ -55,7 +61,8 @@ struct TimerRound {
         }
         switch (step, result) {
         case (.topic, .read(let found)):
-            topic = found?.cell.value(atMs: 0).flatMap { TopicRegister($0) }
+            let topic = found?.cell.value(atMs: 0).flatMap { TopicRegister($0) }
+            phase = .readingTopic(topic)
             if topic == nil { failure = ErrorMessage(code: .unknownTopic, detail: "the topic does not exist") }
         case (.pause, .read(let found?)), (.restore, .read(let found?)):
             if case .value(let bytes) = found.cell.content { pauses.append(TimerPause(bytes)) }
@@ -73,8 +80,11 @@ struct TimerRound {
             }
         default: break
         }
-        if isOver, failure == nil, spread == nil, let topic { prepareMoves(to: topic, &context) }
-        if isOver, failure == nil, let spread, let topic = topic.take() { move(to: topic, spread: spread, &context) }
+        if isOver, failure == nil, case .readingTopic(let topic?) = phase { prepareMoves(to: topic, &context) }
+        if isOver, failure == nil, case .readingPrimaries(let topic, let spread) = phase {
+            phase = .moving
+            move(to: topic, spread: spread, &context)
+        }
     }
 
     private mutating func prepareMoves(to topic: TopicRegister, _ context: inout NodeContext) {
@@ -88,7 +98,7 @@ struct TimerRound {
             return
         }
         let spread = context.random.next() >> 1
-        self.spread = spread
+        phase = .readingPrimaries(topic, spread: spread)
         guard context.mayBePartlyDown, context.links.hasCuts(at: context.identity.id) else { return }
         for index in Set(timers.map { $0.partition(in: topic.configuration, spread: spread) }).sorted() {
             context.readConfiguration(of: PartitionID(topic: topic.id, index: index), for: expect(.primary(index)))

@@ -16,8 +16,7 @@ extension NodeContext {
     /// find it due, and all of them may be cut off from a primary that works.
     func coordinator(of timer: DueTimer, in partition: PartitionID, ledBy primary: NodeID) -> NodeID {
         guard links.isCut(identity.id, primary), !LinkMutation.timerWaitsAcrossCut.isOn else { return identity.id }
-        var keys = [timer.key, PartitionConfiguration.key(partition), DeferredKeys.barrier(of: partition)]
-        if case .record(let id, _, let waiting) = timer.content, waiting.hasPointer { keys.append(id.pointer) }
+        let keys = timer.keys + [PartitionConfiguration.key(partition), DeferredKeys.barrier(of: partition)]
         let peer = ring?.members.first { member in
             peers.isAvailable(member.id) && reaches(identity.id, member.id) && reaches(member.id, primary)
                 && keys.allSatisfy { reachesQuorum(of: $0, from: member.id) }

@@ -59,10 +59,14 @@ extension NodeContext {
     mutating func callFirstReplica(of key: Key, _ message: Message, for requester: Requester) {
         // Only a retry competes for an outcome. Here its rounds share their frames with those of the transaction's other keys.
         if SystemKeys(key) == .outcome { return call(identity.id, message, about: key, for: requester) }
-        let first = replicaSet(of: key).nodes.first { node in
+        let nodes = replicaSet(of: key).nodes
+        func isSuitable(_ node: NodeID) -> Bool {
             peers.isAvailable(node)
                 && (links.isEmpty || reachesQuorum(of: key, from: node) || LinkMutation.holdsAtStrandedReplica.isOn)
         }
+        let first =
+            nodes.first { (!peers.isDistant($0) || Mutation.holdsAtDistantReplica.isOn) && isSuitable($0) }
+            ?? nodes.first(where: isSuitable)
         call(first ?? identity.id, message, about: key, for: requester)
     }
 

@@ -5,6 +5,8 @@ import Wire
 struct MergedRegisters<Walk: MemtableWalk> {
     // From the newest on: of equal keys the first one counts.
     private var memtables: [Walk]
+    // The key at which each of them stands, because reading it copies it.
+    private var heads: [Key?]
     private var rows: ArraySlice<Rows.Row>
     private let endsWithRows: Bool
 
@@ -12,6 +14,7 @@ struct MergedRegisters<Walk: MemtableWalk> {
     /// that the table has further rows, so that nothing is known of the keys after the last one.
     init(memtables: [Walk], rows: ArraySlice<Rows.Row>, endsWithRows: Bool) {
         self.memtables = memtables
+        heads = memtables.map(\.key)
         self.rows = rows
         self.endsWithRows = endsWithRows
     }
@@ -21,8 +24,8 @@ struct MergedRegisters<Walk: MemtableWalk> {
         if endsWithRows, rows.isEmpty { return nil }
         var source: Int?
         var least: Key?
-        for index in memtables.indices {
-            guard let key = memtables[index].key else { continue }
+        for index in heads.indices {
+            guard let key = heads[index] else { continue }
             if let least, !precedes(key, least) { continue }
             source = index
             least = key
@@ -33,17 +36,21 @@ struct MergedRegisters<Walk: MemtableWalk> {
         }
         guard let source, let least, let entry = memtables[source].current else { return nil }
         if rows.first?.key == least { rows.removeFirst() }
-        for index in memtables.indices where memtables[index].key == least { memtables[index].advance() }
+        for index in heads.indices where index == source || heads[index] == least {
+            memtables[index].advance()
+            heads[index] = memtables[index].key
+        }
         return entry
     }
 
     /// Moves past the next dead registers as long as one memtable alone has them, without decoding them. Returns their number.
     mutating func skipDead(beforeMs: UInt64, countMax: Int) -> Int {
         if endsWithRows, rows.isEmpty { return 0 }
-        let heads = memtables.indices.compactMap { index in memtables[index].key.map { (index: index, key: $0) } }
+        let ordered = heads.indices.compactMap { index in heads[index].map { (index: index, key: $0) } }
             .sorted { precedes($0.key, $1.key) }
-        guard let first = heads.first else { return 0 }
-        let limit = [heads.dropFirst().first?.key, rows.first?.key].compactMap(\.self).min(by: precedes)
+        guard let first = ordered.first else { return 0 }
+        let limit = [ordered.dropFirst().first?.key, rows.first?.key].compactMap(\.self).min(by: precedes)
+        defer { heads[first.index] = memtables[first.index].key }
         return memtables[first.index].skipDead(beforeMs: beforeMs, upTo: limit, countMax: countMax)
     }
 

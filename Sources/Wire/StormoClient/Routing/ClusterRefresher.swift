@@ -31,10 +31,10 @@ final class ClusterRefresher {
                 completion: .engine { [weak self] in self?.finishRefresh($0, asked: node) }))
     }
 
-    /// Probes the nodes that are silent, whose clock may be wrong or whose cluster is unknown, so that no caller has to find out
+    /// Probes the nodes that are not heard, whose clock may be wrong or whose cluster is unknown, so that no caller has to find out
     /// whether they are back.
     func probeDoubtful() {
-        for link in engine.open.all where link.isSilent || !link.isClockRight || !link.isInCluster {
+        for link in engine.open.all where !link.isHeard || !link.isClockRight || !link.isInCluster {
             probe(link, timeoutMs: engine.configuration.refreshIntervalMs)
         }
     }
@@ -43,6 +43,20 @@ final class ClusterRefresher {
     func probeAnother(than silent: NodeLink) {
         guard let link = engine.open.all.filter({ $0 !== silent && $0.isGood }).randomElement() else { return }
         probe(link, timeoutMs: engine.configuration.refreshIntervalMs)
+    }
+
+    /// Learns which nodes coordinate last.
+    func askForDistantNodes() {
+        let able = engine.open.all.filter { $0.isGood && $0.refusal(of: .distantRequest) == nil }
+        guard let node = able.randomElement()?.nodeID else { return engine.open.set(distant: []) }
+        let timeoutMs = engine.configuration.operationTimeoutMs
+        engine.send(
+            Operation(
+                message: .distantRequest, route: .primary(node), safety: .repeatable, timeoutMs: timeoutMs,
+                attemptMs: timeoutMs,
+                completion: .engine { [weak engine = self.engine] result in
+                    if case .success(.distantNodes(let found)) = result { engine?.open.set(distant: found.nodes) }
+                }))
     }
 
     /// Asks one node, which also shows whether it responds.

@@ -19,7 +19,10 @@ final class NodeLink: ConnectionDelegate, @unchecked Sendable {
     /// Whether it left a request unanswered for long and has said nothing since: others are preferred.
     var isSilent = false
     /// Whether the membership takes it for dead, suspect or gone.
-    var isDoubted = false
+    var isDoubted = false {
+        didSet { if isDoubted != oldValue { hasAnsweredInDoubt = false } }
+    }
+    private var hasAnsweredInDoubt = false
     /// Whether it has lately sent a request about a key elsewhere, as a withdrawn node does: others are preferred.
     private var isAvoided = false
     /// Whether it has lately delayed a write beyond its bound. The next ones go without, so that they need not be sent twice.
@@ -27,6 +30,8 @@ final class NodeLink: ConnectionDelegate, @unchecked Sendable {
     /// Whether its clock and this host's are known to agree: false until its first answer on a connection, and again once
     /// either side has refused the other's time.
     private(set) var isClockRight = false
+    /// Whether the cluster finds it far from a quorum: other replicas coordinate its keys.
+    var isDistant = false
     /// Whether it shuts down: it is asked nothing new, and the connection ends when it has answered what is in flight.
     var isLeaving = false
     /// Whether neither a seed nor the members lead to it any more.
@@ -123,8 +128,13 @@ final class NodeLink: ConnectionDelegate, @unchecked Sendable {
     /// Whether a large write may be sent now.
     var takesLargeWrite: Bool { !hasHeldWrites && requests.largeBytes < ClientLimits.largeBytesInFlightMax }
 
+    var distance: LinkDistance { clockProbe.distance }
+
     /// Whether there is no reason to prefer another node.
     var isGood: Bool { !isSilent && !isDoubted && !isAvoided && isClockRight }
+
+    /// Whether it responds to this client. One that the others miss may work on the far side of a split network.
+    var isHeard: Bool { !isSilent && (!isDoubted || hasAnsweredInDoubt) }
 
     /// Whether neither this client nor gossip hears the node.
     var isPresumedGone: Bool { isSilent && isDoubted }
@@ -221,7 +231,7 @@ final class NodeLink: ConnectionDelegate, @unchecked Sendable {
         if let aheadMs = engine.clock.merge(frame.header.time, from: connection.peer.id) {
             return drifted(connection, aheadMs)
         }
-        isSilent = false
+        (isSilent, hasAnsweredInDoubt) = (false, isDoubted)
         if frame.header.flags.contains(.answer) { judgeClock(frame.message) }
         engine.received(frame, on: self)
     }
@@ -282,6 +292,12 @@ final class NodeLink: ConnectionDelegate, @unchecked Sendable {
 }
 
 extension [NodeLink] {
+    /// Measures one link, and those whose distance is unknown. The same requests keep the client's clock.
+    func measureDistances() {
+        _ = shuffled().first { $0.askForTime() }
+        for link in self where link.distance.roundTripMs == nil { _ = link.askForTime() }
+    }
+
     /// Nodes that are alive again are connected to at once, not after the pause that has grown while they were away.
     func tryReturned(_ state: ClusterState, since previous: ClusterState?) {
         let away = Set((previous?.members ?? []).lazy.filter { $0.state != .alive }.map(\.identity.id))

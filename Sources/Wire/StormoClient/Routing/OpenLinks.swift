@@ -7,6 +7,8 @@ struct OpenLinks {
     private(set) var all: [NodeLink] = []
     private var byNode: [NodeID: NodeLink] = [:]
     private var turn = 0
+    /// Whether any node is far from this client. Only then do distances count.
+    private(set) var spanSites = false
 
     var isEmpty: Bool { all.isEmpty }
 
@@ -29,6 +31,14 @@ struct OpenLinks {
         return true
     }
 
+    mutating func reviewDistances() {
+        spanSites = all.contains { $0.distance.roundTripMs ?? 0 >= LinkDistance.marginMs }
+    }
+
+    func set(distant: [NodeID]) {
+        for (node, link) in byNode { link.isDistant = distant.contains(node) }
+    }
+
     /// The best node that has not been tried in this round; nil when there is none.
     mutating func choose(for operation: Operation, in ring: KnownRing?) -> NodeLink? {
         switch operation.route {
@@ -37,10 +47,12 @@ struct OpenLinks {
         case .key(let key):
             guard let ring else { return nil }
             let replicas = ring.layout.replicas(of: key.token)
+            if spanSites, let link = chooseByDistance(among: replicas, for: operation) { return link }
             if let link = first(of: replicas, operation, { $0.isGood }) { return link }
             if let link = first(of: replicas, operation, { _ in true }) { return link }
             return next(operation) { _ in true }
         case .anyNode:
+            if spanSites, let link = next(operation, where: { $0.isGood && !$0.isDistant }) { return link }
             return next(operation) { _ in true }
         }
     }
@@ -48,6 +60,18 @@ struct OpenLinks {
     /// A node that can forward the operation and has not been tried in this round; nil when there is none.
     mutating func chooseForwarder(for operation: Operation) -> NodeLink? {
         next(operation) { $0.connection?.features.contains(.forwarding) == true }
+    }
+
+    /// All clients must agree on the coordinator of a written key, so only an operation without a rival goes by this client's place.
+    private func chooseByDistance(among replicas: [NodeID], for operation: Operation) -> NodeLink? {
+        func isSuitable(_ link: NodeLink) -> Bool { link.isGood && !link.isDistant }
+        guard operation.hasNoRival else { return first(of: replicas, operation, isSuitable) }
+        var nearestMs: UInt64?
+        for id in replicas where !operation.hasTried(id) {
+            guard let link = byNode[id], isSuitable(link), let ms = link.distance.roundTripMs else { continue }
+            nearestMs = min(nearestMs ?? ms, ms)
+        }
+        return first(of: replicas, operation) { isSuitable($0) && $0.distance.isAboutAsNear(as: nearestMs ?? 0) }
     }
 
     private func first(of replicas: [NodeID], _ operation: Operation, _ isGood: (NodeLink) -> Bool) -> NodeLink? {

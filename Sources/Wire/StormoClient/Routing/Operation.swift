@@ -128,6 +128,15 @@ final class Operation: @unchecked Sendable {
     /// Whether it must not go to a second node once a first may have taken it.
     var isOnce: Bool { safety == .once }
 
+    /// Whether any replica can coordinate it without colliding with another: it takes no ballot, or only its own retries use its key.
+    var hasNoRival: Bool {
+        switch message {
+        case .readRequest(let read): read.consistency == .quorum
+        case .writeRequest(let write): SystemKeys(write.key) == .response
+        default: false
+        }
+    }
+
     /// Whether its caller sends it again after a loss. A producer's number or a stored outcome fences the first attempt.
     var isRepeatedByCaller: Bool {
         switch message {

@@ -20,16 +20,14 @@ extension OpenLinks {
             case .key(let key) where operation.message.type != .transact: layout.replicas(of: key.token)
             case .key, .anyNode: layout.members.map(\.id)
             }
-        return candidates.contains { !operation.hasTried($0) && isHeard($0) }
+        return candidates.contains { !operation.hasTried($0) && self[$0]?.isHeard == true }
     }
 
-    /// Whether most members work, and enough are missing to take a key's majority. Such a state lasts.
+    /// Whether enough members work to give one key its majority, and enough are missing to take another's. Such a state lasts.
     private func isPartlyDown(_ layout: RingLayout) -> Bool {
-        let missing = layout.members.count { !isHeard($0.id) }
-        return missing > layout.replicas - layout.quorum && 2 * missing < layout.members.count
+        let working = layout.members.count { self[$0.id].map { !$0.isSilent && !$0.isDoubted } ?? false }
+        return working >= layout.quorum && layout.members.count - working > layout.replicas - layout.quorum
     }
-
-    private func isHeard(_ node: NodeID) -> Bool { self[node].map { !$0.isSilent && !$0.isDoubted } ?? false }
 }
 
 extension ClientError {
@@ -38,16 +36,17 @@ extension ClientError {
 }
 
 extension StormoClient {
-    /// Whether gossip calls most members of the ring alive, but too few replicas of this key.
-    package func hasLostMajorityAlone(_ key: Key) -> Bool {
-        guard let cluster, let ring = cluster.ring else { return false }
-        return ring.replicas(of: key.token).count { cluster.state(of: $0) == .alive } < ring.quorum
-            && !cluster.isSeenAlone
+    /// Tests whether gossip calls too few replicas of a key alive. Nil unless some members are down, and most are not.
+    package var testForLostKeys: ((Key) -> Bool)? {
+        guard isLackOfQuorumLocal, let cluster, let ring = cluster.ring,
+            ring.members.contains(where: { cluster.state(of: $0.id) != .alive })
+        else { return nil }
+        return { key in ring.replicas(of: key.token).count { cluster.state(of: $0) == .alive } < ring.quorum }
     }
 
-    /// Whether gossip calls most members alive, in a ring in which some keys can lose their majority alone.
-    package var worksInPart: Bool { mayLoseKeysInPart && cluster?.isSeenAlone == false }
+    /// Whether a key's lack of a quorum would say nothing about other keys: the ring is large enough, and gossip calls most of it alive.
+    package var isLackOfQuorumLocal: Bool { mayLoseKeysInPart && cluster?.isSeenAlone == false }
 
     /// Whether some keys can have a majority while others have none. A failed scan then says nothing about a single key.
-    var mayLoseKeysInPart: Bool { cluster?.ring.map { $0.members.count > $0.replicas } ?? false }
+    package var mayLoseKeysInPart: Bool { cluster?.ring.map { $0.members.count > $0.replicas } ?? false }
 }

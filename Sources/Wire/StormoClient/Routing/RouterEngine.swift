@@ -76,7 +76,11 @@ final class RouterEngine: @unchecked Sendable {
             guard let self else { return }
             if !refresher.isAsking { refresher.refresh() }
             for link in links { link.forgetRefusals() }
-            _ = open.all.shuffled().first { $0.askForTime() }
+            // A flush may deliver frames that change `open`, so this works on a copy of the list.
+            let measured = open.all
+            measured.measureDistances()
+            open.reviewDistances()
+            if open.spanSites { refresher.askForDistantNodes() }
             refresher.probeDoubtful()
             giveSpans()
         }

@@ -31,6 +31,7 @@ struct ClockProbe {
     private static let requestID = RequestID(.max)
 
     private var sentMs: UInt64?
+    private(set) var distance = LinkDistance()
 
     /// Returns false if the node still owes a response, or runs an earlier release.
     mutating func send(on connection: Connection) -> Bool {
@@ -46,6 +47,7 @@ struct ClockProbe {
             let sentMs = sentMs.take()
         else { return false }
         clock.record(reading, sentMs: sentMs)
+        distance.record(roundTripMs: SystemClock.monotonicMs - sentMs)
         return true
     }
 }

@@ -59,13 +59,16 @@ package enum SystemKeys: String, CaseIterable, Sendable {
         case constantRest
     }
 
-    private static let prefixes = allCases.map { (family: $0, bytes: $0.prefix) }
+    /// The families by the first byte of their names.
+    private static let prefixes = (0...UInt8.max).map { initial in
+        allCases.filter { $0.rawValue.utf8.first == initial }.map { (family: $0, bytes: $0.prefix) }
+    }
 
     /// Nil for a user's key, a node's own, and a family of a later release.
     package init?(_ key: Key) {
-        guard key.isSystem, let entry = Self.prefixes.first(where: { key.bytes.starts(with: $0.bytes) }) else {
-            return nil
-        }
+        guard key.isSystem, key.bytes.count > 1,
+            let entry = Self.prefixes[Int(key.bytes[1])].first(where: { key.bytes.starts(with: $0.bytes) })
+        else { return nil }
         self = entry.family
     }
 

@@ -16,7 +16,7 @@ extension MessageType {
         case .spaceReport: .fourthRelease
         case .diskProbe, .diskProbed: .diskProbes
         case .diskReport, .liveScan: .sixthRelease
-        case .linkReport, .topicCopiesRequest: .seventhRelease
+        case .linkReport, .topicCopiesRequest, .distanceReport, .distantRequest, .distantNodes: .seventhRelease
         case .featuresRequest, .featureReport: .featureReports
         case .clockRequest, .clockReading, .confirmClocks: .fourthRelease
         case .timeRequest, .timeReading: .fifthRelease

@@ -110,6 +110,9 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
     case done = 105
     case diskProbe = 106
     case diskProbed = 107
+    case distanceReport = 90
+    case distantRequest = 91
+    case distantNodes = 92
     case diskReport = 111
 
     // Time.
@@ -164,13 +167,13 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
         case .clusterRequest, .statsRequest, .peersRequest, .featuresRequest, .compactRequest, .pin, .keepPin,
             .unpin, .fetchPin, .offsetRequest, .offsetAnswer, .elected, .subscribed, .signalRequest,
             .reconfigured, .logQuery, .logState, .batchQuery, .spaceReport, .ringRequest, .rangesTransferred,
-            .done, .diskProbe, .diskProbed, .diskReport, .clockRequest, .clockReading, .confirmClocks,
-            .repairRequest, .repairStatus, .timeRequest, .ping, .pong, .reachRequest, .aboutRequest,
-            .eventsRequest, .historyRequest, .countRequest, .traceRequest:
+            .done, .diskProbe, .diskProbed, .distanceReport, .distantRequest, .diskReport, .clockRequest,
+            .clockReading, .confirmClocks, .repairRequest, .repairStatus, .timeRequest, .ping, .pong,
+            .reachRequest, .aboutRequest, .eventsRequest, .historyRequest, .countRequest, .traceRequest:
             64
         case .hello, .challenge, .proof, .welcome, .error, .scanPin, .watchRequest, .hold, .electPrimary,
-            .subscribe, .deleteIncarnation, .linkReport, .changeRing, .forgetMember, .rangeRequest,
-            .treeRequest, .marks, .topicCopiesRequest, .timeReading, .tapRequest:
+            .subscribe, .deleteIncarnation, .linkReport, .changeRing, .forgetMember, .distantNodes,
+            .rangeRequest, .treeRequest, .marks, .topicCopiesRequest, .timeReading, .tapRequest:
             4_096
         case .gossip:
             1_048_576
@@ -195,8 +198,8 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
         case .hold, .release, .publishTagged, .prepare, .accept, .replicaRead, .replicaScan, .liveScan,
             .subscribe, .changedKeys, .append, .appended, .reconfigured, .logQuery, .logState, .batchQuery,
             .batchCopies, .spaceReport, .linkReport, .bootstrapRequest, .bootstrapVote, .ringRequest,
-            .ringState, .rangesTransferred, .diskProbe, .diskProbed, .diskReport, .rangeRequest, .treeRequest,
-            .collect, .marks:
+            .ringState, .rangesTransferred, .diskProbe, .diskProbed, .distanceReport, .diskReport,
+            .rangeRequest, .treeRequest, .collect, .marks:
             true
         default: false
         // end of generated

@@ -23,6 +23,7 @@ package enum CoreCounter: String, CounterName {
     case writesOverwritten =
         "writes_overwritten_total: Overwrites that waited, and were done with a later one of the same key."
     case conditionsRefused = "conditions_refused_total: Conditional changes whose condition did not hold."
+    case distantTurns = "distant_turns_total: Times that a busy key was kept for a distant client's compare-and-set."
     case resolves = "resolves_total: Changes whose outcome had to be found out."
 
     // MARK: The node's own replicas of keys

@@ -14,7 +14,11 @@ extension Statistic {
         "withdrawn", "1 while the node leaves its clients and partitions to the others, because its disk is slow.")
     package static let withdrawals = Statistic("withdrawals_total", "Times the node has withdrawn.")
     package static let trailing = Statistic(
-        "trailing", "1 while the node follows from outside the in-sync sets, because its disk is many times slower.")
+        "trailing",
+        "1 while the node follows from outside the in-sync sets, because its disk is many times slower or it is distant."
+    )
+    package static let distant = Statistic(
+        "distant", "1 while the node trails because it is many times farther from a quorum than its peers.")
     package static let recentPauseAgeMs = Statistic(
         "recent_pause_age_ms", "Time since the latest pause of the last minute.")
     package static let recentInSyncChanges = Statistic(
@@ -35,6 +39,6 @@ extension Statistic {
     static let ofDelays = [
         recentPauses, recentPausedMs, recentPausesIn10s, recentSlowSyncIntervals, recentSlowSyncMs, syncWaitMs,
         withdrawn, withdrawals, recentPauseAgeMs, recentInSyncChanges, recentInSyncIntervals, recentInSyncPartitions,
-        recentInSyncAgeMs, recentRequestP99Us, recentSlowIntervals, recentSlowAgeMs, trailing,
+        recentInSyncAgeMs, recentRequestP99Us, recentSlowIntervals, recentSlowAgeMs, trailing, distant,
     ]
 }

@@ -58,6 +58,10 @@ package final class VirtualCluster {
     package var skipsIdleTicks = false
     /// The features that the nodes know each other to have.
     package var features: ProtocolFeatures? { didSet { virtualNodes.indices.forEach(announceFeatures) } }
+    /// What each node's place adds to its round trips. Nodes measure them only once one is set.
+    var roundTripsMs: [Int: UInt64] = [:]
+    /// The time between two measurements of a link, which is a multiple of a tick.
+    var roundTripIntervalMs: UInt64 = 1_000
     /// See `Scenario.batchesFrames`.
     var batchesFrames = false
     /// Whether every message is written down.
@@ -77,7 +81,7 @@ package final class VirtualCluster {
     /// A node that never compacts, so that its batches differ from those of the others.
     private let uncompactedNode: Int?
     private var queue = EventQueue<Event>()
-    private var cuts = NodePairs()
+    private(set) var cuts = NodePairs()
     /// Both directions of those whose connection is up or being noticed.
     private var connections = NodePairs()
     /// When an end's last notice about another one arrives: notices stay in order.
@@ -305,6 +309,7 @@ package final class VirtualCluster {
             }
             if virtual.tickedMs != nowMs, nowMs % VirtualNode.tickMs == virtual.tickPhaseMs {
                 virtual.tickedMs = nowMs
+                if !roundTripsMs.isEmpty, nowMs % roundTripIntervalMs == virtual.tickPhaseMs { measureLinks(of: index) }
                 if !skipsIdleTicks || nowMs >= virtual.node?.nextTickMs ?? 0 { input(index, .tick) }
             }
         }
@@ -512,7 +517,7 @@ package final class VirtualCluster {
             counts.late += 1
             queue.push(event, atMs: nowMs + pick(weather.lateMs))
         } else {
-            queue.push(event, atMs: nowMs + stallMs + pick(weather.delayMs))
+            queue.push(event, atMs: nowMs + stallMs + roundTripMs(from, to) / 2 + pick(weather.delayMs))
         }
         guard mayRepeat else { return }
         if chance(weather.duplication) {

@@ -32,8 +32,10 @@ extension ClusterDrill {
 
 extension TransactionCluster {
     /// A cluster whose nodes know each other to have every feature.
-    static func current(nodes: Int = 3, seed: UInt64 = 1, limits: CoreLimits = CoreLimits()) -> TransactionCluster {
-        let scene = TransactionCluster(nodes: nodes, members: 3, seed: seed, limits: limits)
+    static func current(nodes: Int = 3, seed: UInt64 = 1, limits: CoreLimits = CoreLimits(), zones: Int = 1)
+        -> TransactionCluster
+    {
+        let scene = TransactionCluster(nodes: nodes, members: 3, seed: seed, limits: limits, zones: zones)
         scene.cluster.features = .known
         return scene
     }

@@ -1,12 +1,13 @@
 import NodeCore
 import Wire
 
-/// A script for a rule of ageing, unequal disks or moving promises, which random faults hardly reach. The seeds take the kinds in turn.
+/// A script for a rule of ageing, unequal disks, distances or moving promises, which random faults hardly reach. The seeds take the kinds in turn.
 struct ClusterDrill {
     enum Kind: CaseIterable {
         case absentReplicas, oldPromises, evictedProducers, deadKeys, minorityDeletions, leftovers, gaps
         case unequalDisks, equalDisks
         case movedPromises, olderOwners
+        case distantSite, twoSites, varyingDistances
     }
 
     /// With these, the periods of a node pass in seconds.
@@ -41,6 +42,9 @@ struct ClusterDrill {
         case .equalDisks: slowAllDisks()
         case .movedPromises: moveUnstoredPromise()
         case .olderOwners: addOlderOwner()
+        case .distantSite: publishBesideDistantSite() ?? competeFromDistantSite()
+        case .twoSites: publishFromOneSite()
+        case .varyingDistances: varyDistances()
         }
     }
 }

@@ -80,7 +80,9 @@ package final class Simulator: ClusterObserver, ClusterDriver {
         // The other seeds stand for a rolling upgrade, during which no batch is deferred.
         if features.contains(.transactions), scenario.seed % 3 != 0 { features.insert(.fourthRelease) }
         if scenario.limits.partitions.turnsMax == 1, scenario.seed % 3 != 0 { features.insert(.fourthRelease) }
-        if features.contains(.fourthRelease) || scenario.slowerDisk != nil { features.insert(.sixthRelease) }
+        if features.contains(.fourthRelease) || scenario.slowerDisk != nil || scenario.distantNode != nil {
+            features.insert(.sixthRelease)
+        }
         if scenario.limits.partitions.emptiedBatchAgeMs < 1_000 { features.insert(.sixthRelease) }
         if features.contains(.sixthRelease) { features.insert(.seventhRelease) }
         if !features.isEmpty { cluster.features = features.union(.rollback) }
@@ -148,6 +150,10 @@ package final class Simulator: ClusterObserver, ClusterDriver {
             virtual.skewMs = scenario.skewMs[index]
             virtual.syncMs = scenario.ownSyncMs(of: index)
         }
+        if let (index, roundTripMs) = scenario.distantNode {
+            cluster.roundTripIntervalMs = 2 * VirtualNode.tickMs
+            cluster.setRoundTrips(of: index, toMs: roundTripMs)
+        }
         isStormy = true
         for index in cluster.virtualNodes.indices { applyDiskPlan(to: index) }
         for (index, fault) in scenario.faults.enumerated() { plan(.begin(fault: index), inMs: fault.atMs) }
@@ -173,6 +179,7 @@ package final class Simulator: ClusterObserver, ClusterDriver {
         if restoresEndMs > cluster.nowMs { cluster.run(forMs: restoresEndMs - cluster.nowMs) }
         cluster.weather = Weather()
         cluster.syncMs = 1...2
+        if let index = scenario.distantNode?.index { cluster.setRoundTrips(of: index, toMs: 0) }
         for (index, virtual) in cluster.virtualNodes.enumerated() {
             virtual.skewMs = scenario.skewMs[index]
             virtual.syncMs = nil

@@ -37,6 +37,10 @@ extension Scenario {
         case .node(.slowerDiskUnnoticed), .node(.trailingFollowerStaysOut), .node(.trailingLeavesMinority):
             clusterDrill == .unequalDisks
         case .node(.trailsWithoutComparing): clusterDrill == .equalDisks
+        case .node(.distanceUnnoticed), .node(.holdsAtDistantReplica): clusterDrill == .distantSite
+        case .node(.distantClientStarves), .node(.distantTurnNeverEnds): clusterDrill == .distantSite
+        case .node(.trailingLeavesOneZone): clusterDrill == .twoSites
+        case .node(.distantWithoutComparing), .node(.distantNodeReturnsAtOnce): clusterDrill == .varyingDistances
         case .node(.copyWithoutFloor): clusterDrill == .movedPromises
         case .node(.olderNodeCopiesWithoutFloor): clusterDrill == .olderOwners
         case .transaction(let mutation): transactions.map { suits(mutation, $0) } ?? false

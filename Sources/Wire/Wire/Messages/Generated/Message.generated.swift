@@ -186,6 +186,12 @@ public enum Message: Hashable, Sendable {
     indirect case diskProbe(DiskProbe)
     /// One-way: answers a `diskProbe` once the sender's journal is synced.
     indirect case diskProbed(DiskProbed)
+    /// One-way, after each measured round trip to a far peer, and to all peers while the sender is distant.
+    indirect case distanceReport(DistanceReport)
+    /// Asks which nodes are distant.
+    case distantRequest
+    /// The nodes that a client should ask last, so that all clients agree on a key's coordinator.
+    indirect case distantNodes(DistantNodes)
     /// One-way, once a second while the sender writes or trails: nodes compare their disks by it.
     indirect case diskReport(DiskReport)
     /// Asks for a node's clocks.
@@ -347,6 +353,9 @@ public enum Message: Hashable, Sendable {
         case .done: .done
         case .diskProbe: .diskProbe
         case .diskProbed: .diskProbed
+        case .distanceReport: .distanceReport
+        case .distantRequest: .distantRequest
+        case .distantNodes: .distantNodes
         case .diskReport: .diskReport
         case .clockRequest: .clockRequest
         case .clockReading: .clockReading
@@ -474,6 +483,9 @@ public enum Message: Hashable, Sendable {
         case .done: break
         case .diskProbe(let body): body.encode(into: &writer)
         case .diskProbed(let body): body.encode(into: &writer)
+        case .distanceReport(let body): body.encode(into: &writer)
+        case .distantRequest: break
+        case .distantNodes(let body): body.encode(into: &writer)
         case .diskReport(let body): body.encode(into: &writer)
         case .clockRequest: break
         case .clockReading(let body): body.encode(into: &writer)
@@ -601,6 +613,9 @@ public enum Message: Hashable, Sendable {
         case .done: self = .done
         case .diskProbe: self = .diskProbe(try DiskProbe(from: &reader))
         case .diskProbed: self = .diskProbed(try DiskProbed(from: &reader))
+        case .distanceReport: self = .distanceReport(try DistanceReport(from: &reader))
+        case .distantRequest: self = .distantRequest
+        case .distantNodes: self = .distantNodes(try DistantNodes(from: &reader))
         case .diskReport: self = .diskReport(try DiskReport(from: &reader))
         case .clockRequest: self = .clockRequest
         case .clockReading: self = .clockReading(try ClockReading(from: &reader))

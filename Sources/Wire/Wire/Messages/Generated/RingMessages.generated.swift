@@ -288,6 +288,51 @@ public struct DiskProbed: Hashable, Sendable {
     }
 }
 
+/// One-way, after each measured round trip to a far peer, and to all peers while the sender is distant. Needs
+/// the feature `seventhRelease`.
+public struct DistanceReport: Hashable, Sendable {
+    /// The round trip within which the sender reaches a quorum for every key, in milliseconds; the largest value if
+    /// it reaches none.
+    public var quorumMs: UInt32
+    /// Whether the sender is many times farther from a quorum than its peers: it then trails, and coordinates keys
+    /// last.
+    public var isDistant: Bool
+
+    public init(quorumMs: UInt32, isDistant: Bool) {
+        self.quorumMs = quorumMs
+        self.isDistant = isDistant
+    }
+
+    func encode(into writer: inout ByteWriter) {
+        writer.integer(quorumMs)
+        writer.bool(isDistant)
+    }
+
+    init(from reader: inout ByteReader) throws(WireError) {
+        quorumMs = try reader.integer("quorum ms")
+        isDistant = try reader.bool("distant")
+    }
+}
+
+/// The nodes that a client should ask last, so that all clients agree on a key's coordinator.
+public struct DistantNodes: Hashable, Sendable {
+    public var nodes: [NodeID]
+
+    public init(nodes: [NodeID]) {
+        self.nodes = nodes
+    }
+
+    func encode(into writer: inout ByteWriter) {
+        writer.list(nodes) { $0.integer($1.rawValue) }
+    }
+
+    init(from reader: inout ByteReader) throws(WireError) {
+        nodes = try reader.list("nodes", max: 128, minBytes: 8) { reader throws(WireError) in
+            NodeID(try reader.integer("nodes"))
+        }
+    }
+}
+
 /// One-way, once a second while the sender writes or trails: nodes compare their disks by it. Needs the feature
 /// `sixthRelease`.
 public struct DiskReport: Hashable, Sendable {
