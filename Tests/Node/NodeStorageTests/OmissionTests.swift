@@ -43,14 +43,19 @@ import Wire
         write(stride(from: 12_000, to: 16_000, by: 2), living: [14_000])
         write(18_000..<19_000, living: [18_700])
         var query = RegisterQuery(.keys(prefix: [49], after: [], isDescending: isDescending), limit: 100)
-        // The second listing examines only the blocks with a living row.
-        for countMax in [20_000, 4_000] {
+        func isListedWhole(countMax: Int) throws -> Bool {
             query.omission = .init(deadBeforeMs: Self.beforeMs, countMax: countMax)
             let page = try test.engine.registers(query)
-            #expect(
-                page.items.map(\.key).sorted() == [11_000, 14_000, 15_001, 18_700].map { Key("\($0)") } && !page.hasMore
-            )
+            if page.hasMore { return false }
+            #expect(page.items.map(\.key).sorted() == [11_000, 14_000, 15_001, 18_700].map { Key("\($0)") })
+            return true
         }
+        // The second listing examines only the blocks with a living row, unless a merge has replaced those that the first one saw.
+        let skipsBlocks = try (0..<5).contains { _ in
+            #expect(try isListedWhole(countMax: 20_000))
+            return try isListedWhole(countMax: 4_000)
+        }
+        #expect(skipsBlocks)
         try test.engine.close()
     }
 

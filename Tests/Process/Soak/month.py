@@ -58,6 +58,7 @@ class Month(Run):
             # Gateways and followers look for their share of the work once a minute. That work and a node's return write tombstones,
             # which need a grace period of their own.
             await asyncio.sleep(60)
+            await self._require_or_abort("day 29", self._undeleted_logs)
             self._sleep_until_day(31, month)
             await self._confirm_time()
             await self.verdict.require("month", self._leftovers)
@@ -121,6 +122,11 @@ class Month(Run):
             }
             for node in await self.cluster.node_statistics()
         }
+
+    async def _undeleted_logs(self):
+        for node in await self.cluster.node_statistics():
+            if (logs := node["stats"]["storage_logs"]) > (before := self._first_day[node["name"]]["logs"]):
+                yield f"{node['name']} has {logs} logs, and had {before}"
 
     async def _leftovers(self):
         for name, levels in (await self._measure()).items():
