@@ -61,6 +61,8 @@ package struct GatewayConfiguration: Sendable {
 
     /// Whether everybody on this host may do what an operator does although the cluster has users.
     package var trustsHost = false
+    /// Whether `stormo up` has made the first administrator, and printed the password.
+    package var isDemo = false
 
     /// On loopback the calls of clients and operators need no token, unless the cluster has users (development).
     package var isOpen: Bool { isLoopback && (trustsHost || users.isEmpty) }

@@ -33,7 +33,7 @@ package struct GatewayServer: Service {
     ) throws(GatewayError) {
         try context.configuration.validate()
         let (client, storedAccounts) = (context.client, CopiedKey(Accounts.key))
-        copiedKeys = [storedAccounts] + SigningKey.keys.map(CopiedKey.init)
+        copiedKeys = [storedAccounts] + SigningKey.copiedKeys()
         services = GatewayServices(
             context, extensions: extensions,
             accounts: accounts ?? { try Accounts(stored: await storedAccounts.value(in: client)) },

@@ -14,18 +14,18 @@ struct Authenticator: Sendable {
     /// What the request shows: a bearer token first, else the cookie. A cookie that is not good counts as none, since a
     /// browser sends it without being asked.
     func credential(of headers: HTTPFields) async throws -> Credential {
-        if let header = headers[.authorization] {
+        if let header = headers.value(of: .authorization) {
             guard let token = Self.bearer(header) else { return .invalid }
             if isAdminToken(token) { return .identity(Self.admin) }
             return try await identity(of: token).map(Credential.identity) ?? .invalid
         }
-        guard let cookies = headers[.cookie], let token = Self.cookie(in: cookies) else { return .none }
+        guard let cookies = headers.value(of: .cookie), let token = Self.cookie(in: cookies) else { return .none }
         return try await identity(of: token).map(Credential.identity) ?? .none
     }
 
     /// Whether ``credential(of:)`` goes by the session cookie.
     static func usesCookie(_ headers: HTTPFields) -> Bool {
-        headers[.authorization] == nil && headers[.cookie].flatMap(cookie) != nil
+        headers.value(of: .authorization) == nil && headers.value(of: .cookie).flatMap(cookie) != nil
     }
 
     /// What headers show, as far as that stays the same for as long as the gateway runs.
@@ -40,7 +40,9 @@ struct Authenticator: Sendable {
 
     /// What a request shows; nil when the cluster has to be asked about it.
     func shown(in headers: HTTPFields) -> Shown? {
-        guard let header = headers[.authorization] else { return headers[.cookie] == nil ? .nothing : nil }
+        guard let header = headers.value(of: .authorization) else {
+            return headers.value(of: .cookie) == nil ? .nothing : nil
+        }
         guard let token = Self.bearer(header) else { return .unreadable }
         if isAdminToken(token) { return .adminToken }
         return Accounts.isToken(token) ? .token(token) : nil

@@ -12,7 +12,7 @@ protocol SessionStore: Sendable {
     /// Whether the session's sign-out would be among the keys that an otherwise working cluster has lost.
     func isOutOfReach(_ digest: String) -> Bool
     /// Whether most nodes work, so that a sign-out without a quorum is one of few such keys.
-    var worksInPart: Bool { get }
+    var isLackOfQuorumLocal: Bool { get }
     /// Signs a session out. The mark may go after `forMs`.
     func end(_ digest: String, forMs: UInt64) async throws(ClientError)
 }
@@ -29,9 +29,9 @@ struct ClusterSessionStore: SessionStore {
 
     func isEnded(_ digest: String) async throws(ClientError) -> Bool { try await client.get(key(digest)) != nil }
 
-    func isOutOfReach(_ digest: String) -> Bool { client.hasLostMajorityAlone(key(digest)) }
+    func isOutOfReach(_ digest: String) -> Bool { client.testForLostKeys?(key(digest)) ?? false }
 
-    var worksInPart: Bool { client.worksInPart }
+    var isLackOfQuorumLocal: Bool { client.isLackOfQuorumLocal }
 
     func end(_ digest: String, forMs: UInt64) async throws(ClientError) {
         try await client.put(key(digest), [], ttlMs: min(forMs, WireLimits.ttlMsRange.upperBound))

@@ -21,7 +21,7 @@ struct SigningKey: Sendable {
     }
 
     /// The keys that gateways keep copies of.
-    static let keys = [key, firstSecretKey]
+    static func copiedKeys() -> [CopiedKey] { [key, firstSecretKey].map { CopiedKey($0, isConstant: true) } }
 
     /// Reads both parts, and makes those that are missing. Every gateway gets the same.
     static func load(from client: StormoClient, secret: [UInt8]) async throws(ClientError) -> SigningKey {
@@ -43,7 +43,7 @@ struct SigningKey: Sendable {
     private static func value(
         of key: Key, or first: [UInt8], in client: StormoClient
     ) async throws(ClientError) -> [UInt8] {
-        if let stored = try await CopiedKey(key).value(in: client) { return stored }
+        if let stored = try await CopiedKey(key, isConstant: true).value(in: client) { return stored }
         let update = try await client.update(key) { $0 == nil ? .set(first) : .keep }
         guard let stored = update.value else { throw .overloaded("others keep deleting the key that signs tokens") }
         return stored.value

@@ -82,7 +82,7 @@ actor TokenService {
         var isStored = false
         do { isStored = try await store.isEnded(Self.digest(text)) } catch {
             // Gossip knows stopped nodes, and only the read finds cut links.
-            if store.isOutOfReach(Self.digest(text)) || error.lacksQuorum && store.worksInPart {
+            if store.isOutOfReach(Self.digest(text)) || error.lacksQuorum && store.isLackOfQuorumLocal {
                 remembered[text] = remembered[text].flatMap { $0.isEnded ? $0 : nil }
                 return nil
             }

@@ -66,7 +66,7 @@ final class RequestHeaders: Sendable {
             if name.canonicalName == "host" { (host, hosts) = (field.value, hosts + 1) } else { fields.append(field) }
         }
         let isHTTP10 = head.version.minor == 0
-        let encoding = fields[.transferEncoding]
+        let encoding = fields.value(of: .transferEncoding)
         guard hosts == 1 || (hosts == 0 && isHTTP10) else {
             throw .notHTTP("HTTP/1.1 needs exactly one Host header, found \(hosts)")
         }
@@ -75,7 +75,7 @@ final class RequestHeaders: Sendable {
         }
         if let encoding { try Self.check(encoding: encoding, isHTTP10: isHTTP10) }
 
-        let options = fields[.connection]?.split(separator: ",").map { $0.trimmingSpaces.lowercased() } ?? []
+        let options = fields.value(of: .connection)?.split(separator: ",").map { $0.trimmingSpaces.lowercased() } ?? []
         // The parser takes the bytes after an offer of another protocol for that protocol.
         let offersUpgrade = method == .connect || (options.contains("upgrade") && fields.contains(.upgrade))
         self.method = method
@@ -83,11 +83,11 @@ final class RequestHeaders: Sendable {
         self.fields = fields
         self.isHTTP10 = isHTTP10
         persists = !options.contains("close") && !offersUpgrade && (!isHTTP10 || options.contains("keep-alive"))
-        awaitsContinue = !isHTTP10 && fields[.expect]?.lowercased() == "100-continue"
+        awaitsContinue = !isHTTP10 && fields.value(of: .expect)?.lowercased() == "100-continue"
         // The parser has checked the digits, so a length that is no `Int` is too large for one.
-        bodyBytes = encoding == nil ? fields[.contentLength].map { Int($0) ?? .max } ?? 0 : nil
+        bodyBytes = encoding == nil ? fields.value(of: .contentLength).map { Int($0) ?? .max } ?? 0 : nil
         bodyProblem = JSONBody.problem(with: fields)
-        idempotencyKey = fields[.idempotencyKey]
+        idempotencyKey = fields.value(of: .idempotencyKey)
         readCondition = ReadCondition(method, fields)
         shown = authenticator.shown(in: fields)
         isLocal = Forwarding.isLocal(fields)

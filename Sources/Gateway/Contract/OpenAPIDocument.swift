@@ -4,7 +4,7 @@ import JSON
 /// The calls of a gateway as OpenAPI 3.1: what `/openapi.json` answers.
 enum OpenAPIDocument {
     private static let about = """
-        A replicated key-value store and message log, and its applications. Errors are `application/problem+json` (RFC 9457) with a \
+        Replicated keys, topics and job queues, and their applications. Errors are `application/problem+json` (RFC 9457) with a \
         stable `code`. Get a token from `POST /login` or `stormo token create`, and send it as a bearer token.
         """
 

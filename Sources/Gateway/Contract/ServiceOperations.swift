@@ -95,6 +95,7 @@ extension Operation {
                     .required("username", .text.orNull, "Null without a valid token."),
                     .required("role", .role.orNull),
                     .optional("grants", .list(.text), "Present if the role is `limited`."),
+                    .optional("demo", .flag, "True if `stormo up` has made the first user, and printed its password."),
                 ]))
         ])
 }
@@ -150,7 +151,8 @@ extension Operation {
 
     private static let backups = Schema.object([
         .required("age_sec", .number.orNull, "Since the last backup; null if there was none."),
-        .required("copy_age_sec", .number.orNull, "Since its last off-site copy."),
+        .required("copy_age_sec", .number.orNull, "Since the last off-site copy, or else since copies are expected."),
+        .optional("copied", .flag, "Whether an off-site copy has ever succeeded."),
         .required("interval_sec", .number.orNull, "The longest time between two scheduled backups."),
     ])
 

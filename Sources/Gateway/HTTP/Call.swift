@@ -94,7 +94,7 @@ package struct Call: Sendable {
     }
 
     /// A header's text; that of several lines as one list.
-    package func header(_ name: HTTPField.Name) -> String? { head.headers.fields[name] }
+    package func header(_ name: HTTPField.Name) -> String? { head.headers.fields.value(of: name) }
 
     /// Behind which event a stream goes on: as browsers say it when they connect again, or as programs say it that cannot set
     /// headers. Nil from the present on.

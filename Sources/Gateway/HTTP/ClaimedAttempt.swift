@@ -107,7 +107,7 @@ final class ClaimedAttempt: Sendable {
         let fields = response.headers
         return StoredResponse(
             status: response.status.code,
-            headers: headers.compactMap { name in fields[name].map { (name.rawName, $0) } },
+            headers: headers.compactMap { name in fields.value(of: name).map { (name.rawName, $0) } },
             body: response.body)
     }
 

@@ -198,8 +198,7 @@ final class Exchange {
             try head.headers.readCondition?.check(response)
             response.memory = try reserveMemory(bytes: response.body.count)
         } catch {
-            response = sqs?.refusal(error, record) ?? pipeline.refusal(error, record)
-            if pipeline.mayPassWithFreshKey(error, head.headers) { response.headers[.retryAfter] = "0" }
+            response = sqs?.refusal(error, record) ?? pipeline.refusal(error, record, head.headers)
         }
         allowance?.release()
         if let audited {

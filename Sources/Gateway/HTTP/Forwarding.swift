@@ -19,7 +19,7 @@ struct Forwarding: Sendable {
     }
 
     private static func addresses(_ headers: HTTPFields) -> [String] {
-        headers[.forwardedFor]?.split(separator: ",").map { address($0.trimmingSpaces) } ?? []
+        headers.value(of: .forwardedFor)?.split(separator: ",").map { address($0.trimmingSpaces) } ?? []
     }
 
     /// An address as this gateway writes it: some proxies add the port, and IPv6 has many ways to write one.

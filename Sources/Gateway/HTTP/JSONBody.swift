@@ -6,7 +6,7 @@ enum JSONBody {
     /// The 415 for a body that cannot be JSON by its headers; nil if it can.
     static func problem(with headers: HTTPFields) -> Problem? {
         if let problem = encodingProblem(with: headers) { return problem }
-        guard !isJSON(headers[.contentType]) else { return nil }
+        guard !isJSON(headers.value(of: .contentType)) else { return nil }
         return Problem(
             .unsupportedMediaType, "unsupported_media_type", "The body is not declared as JSON",
             "send it with Content-Type: application/json")
@@ -14,7 +14,8 @@ enum JSONBody {
 
     /// The 415 for a compressed body; nil for any other.
     static func encodingProblem(with headers: HTTPFields) -> Problem? {
-        guard let encoding = headers[.contentEncoding]?.lowercased(), !["", "identity"].contains(encoding) else {
+        guard let encoding = headers.value(of: .contentEncoding)?.lowercased(), !["", "identity"].contains(encoding)
+        else {
             return nil
         }
         return Problem(

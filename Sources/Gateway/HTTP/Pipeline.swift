@@ -65,7 +65,7 @@ final class Pipeline: Sendable {
     /// Names a new request and begins its trace.
     func record(_ head: RequestHead) -> RequestRecord {
         let id = requestIDs.id(
-            for: head.headers.fields[.requestID], bytesMax: configuration.limits.requestIDBytesMax)
+            for: head.headers.fields.value(of: .requestID), bytesMax: configuration.limits.requestIDBytesMax)
         return RequestRecord(head, id: id, trustedProxies: configuration.trustedProxies, logger: logger)
     }
 
@@ -96,7 +96,7 @@ final class Pipeline: Sendable {
                 .forbidden, "host_not_allowed", "The host name is not allowed",
                 "it listens on loopback only; call it as localhost, or add the name to its allowed hosts")
         }
-        guard isOpen, !headers.method.isSafe, let origin = headers.fields[.origin] else { return }
+        guard isOpen, !headers.method.isSafe, let origin = headers.fields.value(of: .origin) else { return }
         guard CrossOrigin.isOwn(origin, headers) || crossOrigin.allows(origin) else {
             throw Self.foreignOrigin("add \(origin) to the allowed origins")
         }
@@ -105,7 +105,7 @@ final class Pipeline: Sendable {
     /// Refuses a change that a page of another origin requests with its visitor's cookie. `SameSite` does not prevent that, because a
     /// site includes other ports and sibling host names.
     func checkCookieOrigin(_ headers: RequestHeaders) throws(Problem) {
-        guard headers.shown == nil, !headers.method.isSafe, let origin = headers.fields[.origin],
+        guard headers.shown == nil, !headers.method.isSafe, let origin = headers.fields.value(of: .origin),
             Authenticator.usesCookie(headers.fields), !crossOrigin.allowsCookie(from: origin, headers)
         else { return }
         throw Self.foreignOrigin(
@@ -141,7 +141,7 @@ final class Pipeline: Sendable {
         do { _ = try route(.options, path) } catch { guard error.status == .methodNotAllowed else { throw error } }
         let methods = HTTPRequest.Method.known.filter { (try? route($0, path)) != nil }
         var headers: HTTPFields = [.allow: (methods + [.options]).map(\.rawValue).joined(separator: ", ")]
-        if let origin = request.fields[.origin], crossOrigin.allows(origin) {
+        if let origin = request.fields.value(of: .origin), crossOrigin.allows(origin) {
             headers.append(contentsOf: CrossOrigin.preflight(methods: methods))
         }
         return Response(status: .noContent, headers: headers)
@@ -266,14 +266,8 @@ final class Pipeline: Sendable {
 
     // MARK: The end of a request
 
-    /// Whether the client generates another idempotency key for its next attempt, and that key's replicas may have a majority.
-    func mayPassWithFreshKey(_ error: any Error, _ headers: RequestHeaders) -> Bool {
-        ClaimScope(header: headers.fields[.idempotencyScope]) == .retries && Self.problem(of: error).code == "no_quorum"
-            && client.worksInPart
-    }
-
     /// The answer for whatever went wrong.
-    func refusal(_ error: any Error, _ record: RequestRecord) -> Response {
+    func refusal(_ error: any Error, _ record: RequestRecord, _ headers: RequestHeaders) -> Response {
         let problem = Self.problem(of: error)
         if problem.status.kind == .serverError || problem.code == Self.unexpected {
             record.logger.warning(
@@ -281,7 +275,14 @@ final class Pipeline: Sendable {
                 metadata: ["path": "\(record.path)", "code": "\(problem.code)", "error": "\(error)"])
         }
         count(problem)
-        return problem.response(instance: record.instance)
+        var response = problem.response(instance: record.instance)
+        // The client generates another idempotency key for its next attempt, and that key's replicas may have a majority.
+        if problem.code == "no_quorum", ClaimScope(header: headers.fields.value(of: .idempotencyScope)) == .retries,
+            client.mayLoseKeysInPart
+        {
+            response.headers[.retryAfter] = "0"
+        }
+        return response
     }
 
     private func count(_ problem: Problem) {
@@ -312,7 +313,7 @@ final class Pipeline: Sendable {
     func decorate(_ response: inout Response, _ request: RequestHeaders, _ record: RequestRecord) {
         response.stamp = .init(date: date.now, requestID: record.id, trace: record.trace.context, time: writeIDs.time)
         if !crossOrigin.origins.isEmpty {
-            response.headers.append(contentsOf: crossOrigin.headers(for: request.fields[.origin]))
+            response.headers.append(contentsOf: crossOrigin.headers(for: request.fields.value(of: .origin)))
         }
         record.quota?.add(to: &response.headers)
     }

@@ -45,11 +45,13 @@ struct ClusterRoutes {
     // MARK: The cluster now
 
     private static func overview(_ client: StormoClient, _ view: SharedAnswer<ClusterAnswers>) async throws -> [UInt8] {
-        async let reached = client.fromNodes { client, node throws(ClientError) in
-            try await client.reach(from: node, waitMs: 500)
+        let reached = SideTask {
+            await client.fromNodes { client, node throws(ClientError) in
+                try await client.reach(from: node, waitMs: 500)
+            }
         }
         let answers = try await ClusterAnswers.settled(retries: 1) { try await view.value() }
-        return document(answers, await reached)
+        return document(answers, await reached.value)
     }
 
     private static func document(_ answers: ClusterAnswers, _ reached: [NodeID: Reach]) -> [UInt8] {
@@ -181,6 +183,7 @@ extension JSONWriter {
         object {
             $0.member("age_sec", status.ageMs.map { Double($0) / 1_000 })
             $0.member("copy_age_sec", status.copyAgeMs.map { Double($0) / 1_000 })
+            $0.member("copied", status.successes[.copied] != nil)
             $0.member("interval_sec", status.intervalMs.map { Double($0) / 1_000 })
         }
     }

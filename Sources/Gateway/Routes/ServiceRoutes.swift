@@ -103,11 +103,11 @@ struct ServiceRoutes {
 
     private func metrics(_ call: Call) async -> Response {
         let client = services.client
-        async let known = try? services.accounts.all()
-        async let counted = try? client.workerCounts()
+        let known = SideTask { try? await services.accounts.all() }
+        let counted = SideTask { try? await client.workerCounts() }
         let answers = try? await services.clusterView.value()
-        let workers = await counted
-        let tokenMs = await known?.accounts.remainingLifetimes(nowMs: client.timeOfDayMs).first?.ms
+        let workers = await counted.value
+        let tokenMs = await known.value?.accounts.remainingLifetimes(nowMs: client.timeOfDayMs).first?.ms
         let credentials = [client.configuration.credentials] + [services.configuration.https].compactMap(\.self)
         let text = GatewayExposition.text(
             metrics: services.metrics, streams: services.streams,

@@ -66,6 +66,7 @@ struct SessionRoutes {
             $0.member("username", identity?.name)
             $0.member("role", identity?.roleName)
             if let grants = identity?.grants { $0.strings("grants", grants.texts) }
+            if services.configuration.isDemo { $0.member("demo", true) }
         }
     }
 

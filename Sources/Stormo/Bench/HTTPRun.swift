@@ -36,13 +36,16 @@ struct HTTPRun: Sendable {
         let recorder = LatencyRecorder()
         let load = try HTTPLoad(calls.gateway, requests: requests, connections: connections, recorder: recorder)
         let phase = Phases()
-        async let ended: Void = withCheckedContinuation { continuation in
-            DispatchQueue.global().async {
-                var load = load
-                load.run(isMeasured: { phase.isMeasured }, isOver: { phase.isOver })
-                continuation.resume()
+        let ended = SideTask {
+            await withCheckedContinuation { continuation in
+                DispatchQueue.global().async {
+                    var load = load
+                    load.run(isMeasured: { phase.isMeasured }, isOver: { phase.isOver })
+                    continuation.resume()
+                }
             }
         }
+        defer { phase.end() }
         try await Task.sleep(for: .milliseconds(warmUpMs))
         let meter = BenchMeter(processes: plan.processes)
         let before = await meter.read(client)
@@ -62,7 +65,7 @@ struct HTTPRun: Sendable {
         phase.end()
         let seconds = Double(SystemClock.monotonicNs - beganNs) / 1e9
         let after = await meter.read(client)
-        await ended
+        await ended.value
         return BenchResult(
             concurrency: connections, seconds: seconds, tally: recorder.total, beganAtMs: beganAtMs,
             eachSecond: eachSecond, usage: after.since(before))

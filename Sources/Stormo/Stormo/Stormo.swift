@@ -42,7 +42,7 @@ package enum Program {
 struct StormoCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "stormo",
-        abstract: "A replicated key-value store and message log in one binary.",
+        abstract: "Replicated keys, topics and job queues in one binary.",
         discussion: """
             Settings are taken from flags, then from the environment (STORMO_…), then from the file given by --config, \
             then from their defaults. docs/configuration.md lists all of them.
@@ -51,22 +51,20 @@ struct StormoCommand: AsyncParsableCommand {
             you repeat it), 64 wrong arguments, 78 wrong configuration, 130 interrupted.
             """,
         version: ProgramVersion.text,
-        subcommands: subcommands)
+        groupedSubcommands: [
+            CommandGroup(
+                name: "Cluster",
+                subcommands: [UpCommand.self, NodeCommand.self, GatewayCommand.self] + ClientCommands.cluster + access),
+            CommandGroup(name: "Data", subcommands: ClientCommands.data + [BackupCommand.self]),
+            CommandGroup(name: "Application", subcommands: [AgentCommand.self] + Applications.commands),
+            CommandGroup(name: "Tool", subcommands: ClientCommands.diagnostic + tools),
+        ])
 
-    /// In the order of `stormo --help`.
-    private static var subcommands: [any ParsableCommand.Type] {
-        var all: [any ParsableCommand.Type] = [
-            UpCommand.self, NodeCommand.self, GatewayCommand.self, AgentCommand.self,
-        ]
-        all += ClientCommands.everyday + Applications.commands
-        all += [BackupCommand.self, UserCommand.self, TokenCommand.self, CertCommand.self, CallCommand.self]
-        all += ClientCommands.diagnostic
-        all += [
-            BenchCommand.self, ContextCommand.self, ConfigCommand.self, ReferenceCommand.self,
-            AttachedPagesCommand.self,
-        ]
-        return all
-    }
+    private static let access: [any ParsableCommand.Type] = [UserCommand.self, TokenCommand.self, CertCommand.self]
+    private static let tools: [any ParsableCommand.Type] = [
+        CallCommand.self, BenchCommand.self, ContextCommand.self, ConfigCommand.self, ReferenceCommand.self,
+        AttachedPagesCommand.self,
+    ]
 
     /// Runs the command and ends the process: whatever goes wrong is one line on standard error and an exit code.
     static func main() async {

@@ -33,7 +33,7 @@ final class SessionsInMemory: SessionStore {
         return ended.withLock { $0.contains(digest) }
     }
 
-    var worksInPart: Bool { hasMostNodes.withLock { $0 } }
+    var isLackOfQuorumLocal: Bool { hasMostNodes.withLock { $0 } }
 
     func isOutOfReach(_ digest: String) -> Bool { lostDigits.withLock { $0.contains(digest.prefix(1)) } }
     func end(_ digest: String, forMs: UInt64) { ended.withLock { _ = $0.insert(digest) } }

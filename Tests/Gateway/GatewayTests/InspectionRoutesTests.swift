@@ -152,14 +152,16 @@ import Wire
         try await RealGateway.with { gateway in
             for name in ["a/1", "a/2", "b"] { _ = try await gateway.client.acquire(name, owner: "ada", ttlMs: 600_000) }
             #expect(try await gateway.pages("/locks?prefix=a/&limit=1", "name") == ["a/1", "a/2"])
-            async let waited = gateway.call("POST /lock/acquire", #"{"name":"b","owner":"bob","wait_ms":60000}"#)
+            let waited = SideTask {
+                try await gateway.call("POST /lock/acquire", #"{"name":"b","owner":"bob","wait_ms":60000}"#)
+            }
             try await eventually("the waiter is listed") {
                 try await gateway.call("GET /locks?prefix=b").text.contains(#""waiters":[{"name":"bob""#)
             }
             let token = try #require(try await gateway.client.holder(ofLock: "b")).token
             #expect(try await !gateway.call("GET /locks").text.contains(token.description))
             try await gateway.client.release("b", token: token)
-            #expect(try await waited.status == "200")
+            #expect(try await waited.value.status == "200")
             let listed = try await gateway.call("GET /locks?prefix=b").text
             #expect(listed.contains(#""owner":"bob""#) && listed.contains(#""waiters":[]"#), "\(listed)")
         }

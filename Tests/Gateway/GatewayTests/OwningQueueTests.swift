@@ -75,8 +75,8 @@ import Wire
 
     @Test func `the name is usable at once after a deletion, whole or interrupted`() async throws {
         try await QueueClients.with(nil) { clients in
-            async let racer = create(clients.a)
-            let created = try await [create(clients.b), racer]
+            let racer = SideTask { try await create(clients.a) }
+            let created = try await [create(clients.b), racer.value]
             #expect(created.count(where: \.isNew) == 1 && created[0].queue == created[1].queue)
             for isInterrupted in [false, true] {
                 try await clients.publish(["old", "old"])

@@ -1,6 +1,7 @@
 import HTTPTypes
 import JSON
 import NodeCore
+import StormoClient
 import TestKit
 import Testing
 import Wire
@@ -25,10 +26,10 @@ import Wire
                 }
                 let first = try open("a")
                 #expect(await first.receive(until: "event: synced").contains("event: synced"))
-                async let lock = HTTPExchange(port, "GET /lock/watch?name=b").code
+                let lock = SideTask { try await HTTPExchange(port, "GET /lock/watch?name=b").code }
                 let refused = try await HTTPExchange(port, "GET /watch?key=b")
                 #expect(refused.status == "503" && refused.text.contains("1 prefixes are watched"))
-                #expect(try await lock == "overloaded")
+                #expect(try await lock.value == "overloaded")
                 first.finish()
                 await eventually("the closed watch gives way") {
                     await (try? open("b"))?.receive(until: "\r\n").contains(" 200 ") == true

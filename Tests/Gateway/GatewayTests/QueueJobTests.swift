@@ -88,9 +88,9 @@ import Wire
                     clients.a.receive(from: queue, max: 3).map(\.receipt), in: queue, reason: "bad")
             }
             #expect(try await clients.a.discard("q", ids: ["0@1"]).count == 1)
-            async let counts = [clients.a.redrive("q").count]
+            let counts = SideTask { try await [clients.a.redrive("q").count] }
             let second = try await clients.b.redrive("q").count
-            #expect(try await counts == [2 - second])
+            #expect(try await counts.value == [2 - second])
             let again = try await clients.receive(2, through: clients.b)
             #expect(again.map(\.id) == ["0@0", "0@2"] && again.map(\.record) == [records[0], records[2]])
             #expect(again.map(\.attempt) == [1, 1])
@@ -140,10 +140,10 @@ import Wire
             for expected in ["urgent", "q", nil] {
                 #expect(try await clients.b.receive(fromFirstOf: ["urgent", "q"])?.queue == expected)
             }
-            async let waiting = clients.b.receive(fromFirstOf: ["urgent", "q"], waitMs: 60_000)
+            let waiting = SideTask { try await clients.b.receive(fromFirstOf: ["urgent", "q"], waitMs: 60_000) }
             #expect(try await clients.b.receive(fromFirstOf: ["urgent", "q"], waitMs: 600) == nil)
             try await clients.a.publish("alarms", alarm)
-            #expect(try await waiting?.queue == "urgent")
+            #expect(try await waiting.value?.queue == "urgent")
         }
     }
 

@@ -14,7 +14,7 @@ import Wire
         try await QueueClients.with(topic: TopicConfiguration(partitions: 8)) { clients in
             _ = try await clients.a.topic("q.dead", creating: TopicConfiguration(partitions: 1))
             try await reject(80, clients)
-            async let redriven = clients.a.redrive("q").count
+            let redriven = SideTask { try await clients.a.redrive("q").count }
             var done: [String] = []
             while done.count < 80 {
                 let messages = try await clients.b.receive(from: "q", max: 80, waitMs: 20_000)
@@ -23,7 +23,7 @@ import Wire
                 try #require(!messages.isEmpty && Set(open).isDisjoint(with: done))
                 try await clients.b.ack(messages.map(\.receipt), in: "q")
             }
-            let count = try await redriven
+            let count = try await redriven.value
             #expect(count == 80 && Set(done).count == 80)
         }
     }

@@ -38,11 +38,11 @@ import Wire
         application.computedKeys = keys
         try await RealGateway.with(extensions: { _ in [application] }) { gateway in
             let (read, body) = ("POST /kv/batch/read", #"{"keys":["slow","absent"]}"#)
-            async let patient = gateway.call(read, body).text
+            let patient = SideTask { try await gateway.call(read, body).text }
             let hurried = try await gateway.call(read, body, headers: ["Stormo-Key-Wait-Ms: 50"])
             #expect(hurried.text.matches(of: /"code":"(\w+)"/).map(\.1) == ["slow_key", "key_not_found"])
             keys.released.set()
-            #expect(try await patient.contains(#""value":1"#))
+            #expect(try await patient.value.contains(#""value":1"#))
             #expect(try await gateway.call(read, body, headers: ["Stormo-Key-Wait-Ms: 0"]).status == "422")
         }
     }

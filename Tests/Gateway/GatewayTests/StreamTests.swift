@@ -90,9 +90,9 @@ struct StreamClientTests {
 
     @Test func wakesWhoWaits() async {
         let client = StreamClient(eventsMax: 10, bytesMax: 100)
-        async let delivery = client.next()
+        let delivery = SideTask { await client.next() }
         #expect(client.offer(ByteBuffer(string: "a"), events: 1))
-        guard case .text = await delivery else {
+        guard case .text = await delivery.value else {
             Issue.record("no text")
             return
         }

@@ -258,9 +258,9 @@ import WireTransport
 
             let end = try await call(port, "GET /topics/t/records?partition=0&offset=25")
             #expect(items(end.body?["records"]).isEmpty && number(end.body?["next_offset"]) == 25, "\(end.text)")
-            async let waiting = call(port, "GET /topics/t/records?partition=0&offset=25&wait_ms=20000")
+            let waiting = SideTask { try await call(port, "GET /topics/t/records?partition=0&offset=25&wait_ms=20000") }
             try await publish(port, "t", ["\"late\""])
-            let late = try await waiting
+            let late = try await waiting.value
             #expect(value(late) == .string("late"), "\(late.text)")
 
             let past = try await call(port, "GET /topics/t/records?partition=0&time=2020-01-01T00:00:00Z&limit=1")

@@ -22,14 +22,14 @@ struct WaitingReadTests {
             let version = try #require(await gateway.client.get(Key("a"))).version
             let known = #""keys":["a","b"],"versions":["\#(version)",null]"#
             #expect(try await gateway.call(Self.read, #"{\#(known),"wait_ms":20}"#).text.contains("key_not_found"))
-            async let text = gateway.call(Self.read, #"{\#(known),"wait_ms":10000}"#).text
+            let text = SideTask { try await gateway.call(Self.read, #"{\#(known),"wait_ms":10000}"#).text }
             try await Self.awaitWaiting(1, at: gateway)
             if isThroughGateway {
                 _ = try await gateway.call("PUT /kv/b", #"{"value":22}"#)
             } else {
                 try await gateway.client.put(Key("b"), Array("22".utf8))
             }
-            #expect(try await text.contains(#""value":22"#))
+            #expect(try await text.value.contains(#""value":22"#))
             try await Self.awaitWaiting(0, at: gateway)
         }
     }

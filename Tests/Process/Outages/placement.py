@@ -9,6 +9,7 @@ import stormo_client
 import stormo_wire as wire
 
 REPLICAS = 3
+ACCOUNT_COPIES = 7
 TOKENS = 1 << 64
 
 
@@ -134,6 +135,11 @@ class Survivors:
     def can_serve(self, data):
         """Whether nodes that all reach each other hold a majority of each replica set."""
         return any(all(has_majority(replicas, clique) for replicas in data) for clique in self._cliques)
+
+    def can_read_accounts(self, placement):
+        """The accounts need their key, or most of its copies (docs/internals/gateway.md)."""
+        key, *copies = placement.of_keys("\0gateway/accounts", *(f"\0gateway/copy/{number}/accounts" for number in range(ACCOUNT_COPIES)))
+        return self.can_serve([key]) or 2 * sum(self.can_serve([copy]) for copy in copies) > ACCOUNT_COPIES
 
     def have_lost(self, replicas):
         """Whether a majority is dead. Data that has only lost links may still be served, through a node that reaches both ends."""

@@ -45,13 +45,27 @@ class Trial:
         self._gateway = self._cluster.servers[GATEWAYS[0]]
         self._url = f"http://{self._gateway.address}:7400"
 
-    async def perform(self):
-        """Returns the broken promises."""
+    @contextlib.asynccontextmanager
+    async def _prepared(self):
         async with contextlib.AsyncExitStack() as stack:
             stack.callback(self._cluster.remove)
             # Nothing here uses TLS, and loading the system's certificates is slow.
             self._http = await stack.enter_async_context(httpx.AsyncClient(base_url=self._url, trust_env=False, verify=False, timeout=None))
             await self._prepare()
+            yield stack
+
+    async def lose_packets(self, percent):
+        """Returns the calls that fail with the package's default timeout."""
+        async with self._prepared(), self._client() as client:
+            requests = list(work.requests(self._placement))
+            with self._cluster.losing_packets(percent):
+                async with asyncio.timeout(2 * START_SECONDS_MAX):
+                    results = await asyncio.gather(*(request.perform(client) for request in requests), return_exceptions=True)
+        return [f"{request.kind} {request.subject}: {error!r}" for request, error in zip(requests, results, strict=True) if error]
+
+    async def perform(self):
+        """Returns the broken promises."""
+        async with self._prepared() as stack:
             self._fault = self._case.choose_fault(self._placement)
             self._survivors = Survivors(self._case.shape.nodes, self._fault)
             self._requests = list(work.requests(self._placement))
@@ -64,10 +78,14 @@ class Trial:
             self._gateway.kill()
             await self._start_gateway()
             # A password's hash takes a third of a second of CPU time, so it must not compete with the other requests.
-            await self._check_sign_in()
+            if self._survivors.can_read_accounts(self._placement):
+                await self._check_sign_in()
+            else:
+                print("the accounts and most of their copies are lost, so the requests use the token of the gateway's settings")
+                self._token = TOKEN
             await self._check_separate_clients()
             await self._check_shared_client()
-            await asyncio.gather(self._check_listings(), self._check_refusals(), self._check_status(), self._check_rest())
+            await asyncio.gather(self._check_listings(), self._check_refusals(), self._check_pause(), self._check_status(), self._check_rest())
             for process in self._cluster.processes:
                 if process.exit_code is not None:
                     self._findings.append(f"{process.name} has ended with {process.exit_code}")
@@ -148,6 +166,17 @@ class Trial:
                 response = await self._send("GET", "/sharding/locate?key=any", token, timeout=REQUEST_SECONDS_MAX)
                 if response.status_code not in (401, 429, 503):
                     self._findings.append(f"a request with {what} got {response.status_code}")
+
+    async def _check_pause(self):
+        """Only a client that draws another idempotency key is told to retry at once."""
+        lost = [request.subject for request in self._requests if request.kind == "put" and self._survivors.have_lost(request.data[0])]
+        if not lost or self._fault.links:
+            return
+        for scope in ("retries", "caller"):
+            headers = {"Authorization": f"Bearer {self._token}", "Idempotency-Key": work.unique(), "Idempotency-Scope": scope}
+            response = await self._http.get(f"/kv/{lost[0]}", headers=headers)
+            if (response.status_code, response.headers.get("Retry-After") == "0") != (503, scope == "retries"):
+                self._findings.append(f"a lost key with the scope {scope} got {response.status_code} and {response.headers.get('Retry-After')}")
 
     async def _check_separate_clients(self):
         """A client's first write has an idempotency key, and shares its request with no other call."""

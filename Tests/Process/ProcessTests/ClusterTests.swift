@@ -127,7 +127,7 @@ extension ProcessTests {
                 let observer = try await cluster.client(seeds: [cluster.seeds[2]])
                 for number in 0..<20 {
                     let name = "topic-\(number)"
-                    async let made = client.topic(name, creating: TopicConfiguration(partitions: 8))
+                    let made = SideTask { try await client.topic(name, creating: TopicConfiguration(partitions: 8)) }
                     var seen: [Int] = []
                     try await eventually("\(name) is seen", cluster.running) {
                         guard let topic = try await observer.topic(name) else { return false }
@@ -135,7 +135,7 @@ extension ProcessTests {
                         return true
                     }
                     #expect(seen == [8])
-                    #expect(try await made?.partitions.map(\.index) == Array(0..<8))
+                    #expect(try await made.value?.partitions.map(\.index) == Array(0..<8))
                 }
             }
         }

@@ -198,12 +198,18 @@ class Cluster:
         for disk in self.disks.values():
             disk.remove()
 
-    @contextlib.contextmanager
     def cut(self, links):
         """Drops all packets between the two servers of each link, in silence. All links fail at the same moment."""
-        table = f"table ip cut_{next(self._cut_numbers)}"
         directions = [direction for link in links for direction in itertools.permutations(self.servers[name].address for name in link)]
-        rules = " ".join(f"ip saddr {source} ip daddr {target} drop;" for source, target in directions)
+        return self._filtering(" ".join(f"ip saddr {source} ip daddr {target} drop;" for source, target in directions))
+
+    def losing_packets(self, percent):
+        addresses = ", ".join(server.address for server in self.servers.values())
+        return self._filtering(f"ip saddr {{ {addresses} }} ip daddr {{ {addresses} }} numgen random mod 100 < {percent} drop;")
+
+    @contextlib.contextmanager
+    def _filtering(self, rules):
+        table = f"table ip cut_{next(self._cut_numbers)}"
         subprocess.run(["nft", f"{table} {{ chain input {{ type filter hook input priority 0; {rules} }}; }}"], check=True)
         try:
             yield

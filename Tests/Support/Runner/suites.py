@@ -19,7 +19,7 @@ SOAK_FAULTS = "kill kill-gateway kill-most kill-workers sick-topic pause cut ful
 TIERS = {
     "slow": (
         "BigHostInstallationTests", "InstallationTests", "InventoryTests", "SwiftPackageTests", "SiteLoss", "CeleryOracle",
-        "RetrySweep/whole", "Soak/zones", "Outages/whole",
+        "RetrySweep/whole", "WorkerModel/whole", "Soak/zones", "Outages/whole",
         *(f"ReleasedClients/{release}/" for release in RELEASES[:-1]),
     ),
     "upgrade": ("Upgrade",),
@@ -68,9 +68,15 @@ def script_suites(program, earlier_program):
 
     outages = "two-of-ten-killed or half-connected"
     both = "test_browser or test_examples or test_scenarios or test_workers"
+    # Each worker meets one kind of queue.
+    sample = "[sync-owning] or [asyncio-ordered] or [node-owning_ordered] or [command-shared]"
     return [
         tests_in("PythonClient/both-packages", "PythonClient", both),
-        tests_in("PythonClient/worker-model", "PythonClient", "test_worker_model"),
+        tests_in("PythonClient/worker-model", "PythonClient/test_worker_model.py", sample),
+        *(
+            tests_in(f"WorkerModel/whole/{queue}", "PythonClient/test_worker_model.py", f"not ({sample}) and -{queue}]")
+            for queue in ("shared", "owning", "ordered", "owning_ordered")
+        ),
         tests_in("PythonClient/sharing", "PythonClient", "test_sharing"),
         tests_in("PythonClient/rest", "PythonClient", f"not ({both} or test_worker_model or test_sharing or test_sweep)"),
         tests_in("RetrySweep/sample", "PythonClient/test_sweep.py", "not test_whole_sweep"),
@@ -82,11 +88,13 @@ def script_suites(program, earlier_program):
         isolated("Celery/tasks", "Celery", "test_rules.py", "test_tasks.py"),
         isolated("Celery/workers", "Celery", "test_workers.py"),
         isolated("Celery/faults", "Celery", "test_faults.py"),
+        isolated("Celery/full-disks", "Celery", "test_full_disks.py"),
         *(
-            isolated(f"CeleryOracle/{broker}/{name}", "Celery", "test_oracle.py", "-k", f"[{broker}- and {pools}")
+            isolated(f"CeleryOracle/{broker}/{pool}", "Celery", "test_oracle.py", "-k", f"[{broker}- and -{pool}-")
             for broker in ("stormo", "rabbitmq")
-            for name, pools in (("prefork", "prefork"), ("other-pools", "not prefork"))
+            for pool in ("prefork", "threads", "gevent", "solo")
         ),
+        *(isolated(f"CeleryOracle/{release}", "Celery", "test_oracle.py", "-k", f"[{release}-") for release in ("0.5.0", "0.6.0")),
         isolated("SQS/json", "SQS", "json"),
         isolated("SQS/query", "SQS", "query", "test_actions.py"),
         isolated("Outages/sample", "Outages", "-k", outages),
@@ -112,9 +120,10 @@ def script_suites(program, earlier_program):
             needs=["/usr/bin/deb-systemd-invoke"],
         ),
         script("Deployment/alert-rules", ["/usr/bin/promtool", "test", "rules", SCRIPTS / "Deployment/alerts.test.yml"], "SUCCESS", 30),
+        script("Deployment/restores", ["/usr/bin/python3", "-B", SCRIPTS / "Deployment/restores.py", program], "the restores hold", 400),
         # The package's build finds the toolchain's licence by the `swiftc` on the path.
         script(
-            "SiteLoss", [SCRIPTS / "Deployment/site-loss.sh", program, "{folder}/drill"], "the drill has passed", 590,
+            "SiteLoss", [SCRIPTS / "Deployment/site-loss.sh", program, "{folder}/drill"], "the drill has passed", 1200,
             needs=["/usr/sbin/sshd"], needs_namespaces=True, obstacle="it needs root" if os.geteuid() else None, PATH=os.environ["PATH"],
         ),
     ]

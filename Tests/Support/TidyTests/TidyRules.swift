@@ -85,6 +85,13 @@ enum TidyRules {
         }
     }
 
+    /// Uses of `async let`, for the reason that `SideTask` states.
+    static func asyncLets(_ file: SourceTree.File) -> [Finding] {
+        file.code.enumerated().compactMap { index, line in
+            contains(line, "async let ") ? "\(file.path):\(index + 1): use a SideTask or a task group" : nil
+        }
+    }
+
     /// Declarations for other targets that nobody has described.
     static func documentation(_ file: SourceTree.File) -> [Finding] {
         guard !file.isGenerated else { return [] }

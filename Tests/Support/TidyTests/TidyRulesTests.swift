@@ -87,6 +87,10 @@ import Testing
         #expect(TidyRules.awaitedTuples(file(text)).isEmpty)
     }
 
+    @Test func `a bound child task is found, but not its mention`() {
+        #expect(TidyRules.asyncLets(file("async let a = f()\n// async let b\nlet c = SideTask { f() }")).count == 1)
+    }
+
     @Test func `text of several lines is no code`() {
         #expect(TidyRules.crashes(file("let t = \"\"\"\n  fatalError()\n  \"\"\"\nlet x = 1")).isEmpty)
     }

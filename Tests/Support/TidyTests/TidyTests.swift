@@ -35,6 +35,10 @@ import Testing
         #expect(findings(Self.sources + Self.tests, TidyRules.awaitedTuples) == "")
     }
 
+    @Test func `no task lives in its caller's frame`() {
+        #expect(findings(Self.sources + Self.tests, TidyRules.asyncLets) == "")
+    }
+
     @Test func `nothing is left unfinished`() {
         #expect(findings(Self.sources + Self.tests, TidyRules.unfinished) == "")
     }

@@ -40,7 +40,7 @@ import Wire
     @Test func `a delayed record is postponed only while its key is lost`() throws {
         let publish = Transaction.Publish("t", Record(value: "1"), due: .after(ms: 1_000))
         let delayed = DelayedWrites(of: Transaction(records: Array(repeating: publish, count: 50)), idempotency: nil)
-        func keys(_ isLost: (Key) -> Bool) throws -> [Key] {
+        func keys(_ isLost: @escaping (Key) -> Bool) throws -> [Key] {
             try delayed.writes(nowMs: 5_000, leads: LeadHistory(), pointers: [:], isLost: isLost).map(\.key)
         }
         func isLost(_ key: Key) -> Bool { key.token.isMultiple(of: 4) }
@@ -48,6 +48,7 @@ import Wire
         #expect(!chosen.contains(where: isLost))
         #expect(zip(wanted, chosen).allSatisfy { isLost($0) ? $0 < $1 : $0 == $1 })
         #expect(try keys { _ in true } == wanted)
+        #expect(try delayed.writes(nowMs: 5_000, leads: LeadHistory(), pointers: [:], isLost: nil).map(\.key) == wanted)
     }
 
     @Test func `copies stand in for a lost key, unless they may be outdated`() async throws {
@@ -68,6 +69,23 @@ import Wire
             lose(in: cluster, isLost(copies: 0))
             try await client.put(Self.key, [2])
             #expect(await read() == nil, "a surviving replica has a change that was not copied")
+        }
+        await cluster.stop()
+    }
+
+    @Test func `one replica of a copy proves a constant, but not its absence`() async throws {
+        let cluster = try await FakeCluster.start(5)
+        try await cluster.withClient({ $0.operationTimeoutMs = 500 }) { client in
+            let constant = CopiedKey(Self.key, isConstant: true)
+            try await constant.updateCopies(in: client)
+            lose(in: cluster) { _ in true }
+            await #expect(throws: ClientError.self) { try await constant.value(in: client) }
+            lose(in: cluster) { _ in false }
+            try await client.put(Self.key, [1])
+            try await constant.updateCopies(in: client)
+            lose(in: cluster) { _ in true }
+            #expect(try await CopiedKey(Self.key, isConstant: true).value(in: client) == [1])
+            await #expect(throws: ClientError.self) { try await CopiedKey(Self.key).value(in: client) }
         }
         await cluster.stop()
     }

@@ -316,12 +316,12 @@ import Wire
         let cluster = try await FakeCluster.start(1)
         cluster.store.makeTopic("t", partitions: 1)
         try await cluster.withClient { client in
-            async let found = client.fetch("t", partition: 0, offset: 0, waitMs: 20_000)
+            let found = SideTask { try await client.fetch("t", partition: 0, offset: 0, waitMs: 20_000) }
             await eventually("the fetch waits") {
                 cluster.nodes[0].received.contains { if case .fetch = $0 { true } else { false } }
             }
             try await client.publish("t", [record("late")])
-            #expect(try await found.records.map { text($0.record) } == ["late"])
+            #expect(try await found.value.records.map { text($0.record) } == ["late"])
             // A cancelled task does not wait for the end of its fetch.
             let waiting = Task { try await client.fetch("t", partition: 0, offset: 1, waitMs: 30_000) }
             await eventually("the second waits") {
@@ -369,10 +369,10 @@ import Wire
             cluster.store.state.withLock { $0.epochs[id] = 5 }
             #expect(try await client.fetch("t", partition: 0, offset: 0).records.count == 1)
             cluster.store.state.withLock { $0.epochs[id] = 4 }
-            async let found = client.fetch("t", partition: 0, offset: 0)
+            let found = SideTask { try await client.fetch("t", partition: 0, offset: 0) }
             await eventually("answers of the past are dropped") { client.statistic("client_stale_fetches_total") >= 2 }
             cluster.store.state.withLock { $0.epochs[id] = 6 }
-            #expect(try await found.records.count == 1)
+            #expect(try await found.value.records.count == 1)
         }
         await cluster.stop()
     }

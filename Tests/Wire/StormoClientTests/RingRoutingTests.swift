@@ -48,11 +48,12 @@ import Wire
         }
         try await cluster.withClient { client in
             // All nodes refuse for a while: both wait, and neither fails.
-            async let put = client.put(Key("a"), [1])
-            async let get = client.get(Key("b"))
+            let put = SideTask { try await client.put(Key("a"), [1]) }
+            let get = SideTask { try await client.get(Key("b")) }
             await eventually("all were asked") { cluster.nodes.allSatisfy { $0.received.count >= 2 } }
             refusing.withLock { $0 = false }
-            let (written, found) = try await (put, get)
+            let written = try await put.value
+            let found = try await get.value
             #expect(written.applied && found == nil)
         }
         #expect(cluster.store.state.withLock { $0.writes } == 1)
@@ -131,18 +132,18 @@ import Wire
         let held = Mutex<[@Sendable () -> Void]>([])
         node.hold { answer in held.withLock { $0.append(answer) } }
         try await cluster.withClient({ $0.operationTimeoutMs = 60_000 }) { client in
-            async let put = client.put(key, [1])
-            async let get = client.get(key)
+            let put = SideTask { try await client.put(key, [1]) }
+            let get = SideTask { try await client.get(key) }
             await eventually("both are in flight") { held.withLock { $0.count } == 2 }
             node.announce(.error(ErrorMessage(code: .draining, detail: "n1 stops")))
             // The read is asked elsewhere at once; the write waits for its answer, and the connection for the write.
-            _ = try await get
+            _ = try await get.value
             #expect(client.statistic("client_silences_total") == 0)
             let before = node.received.count
             for _ in 0..<5 { try await client.put(key, [2]) }
             #expect(node.received.count == before && node.connectionCount == 1 && node.closedCount == 0)
             for answer in held.withLock({ $0 }) { answer() }
-            let written = try await put
+            let written = try await put.value
             #expect(written.applied)
             // The client reconnects after a short pause, so a poll can miss the time without a connection.
             await eventually("the connection ends") { node.closedCount == 1 }

@@ -45,6 +45,11 @@ package enum Console {
     /// Whether a person sits in front of standard error.
     static let errorIsTerminal = isatty(STDERR_FILENO) == 1
 
+    /// Whether a person can answer questions: no stream is redirected, and the process is in the terminal's foreground.
+    package static var isInteractive: Bool {
+        errorIsTerminal && isatty(STDOUT_FILENO) == 1 && tcgetpgrp(STDIN_FILENO) == getpgrp()
+    }
+
     /// Whether a person sits in front of standard input.
     package static var inputIsTerminal: Bool { isatty(STDIN_FILENO) == 1 }
 }

@@ -4,6 +4,8 @@ package enum InternalVariables {
     package static let lifeline = "STORMO_LIFELINE"
     /// Set for the node of a cluster that a client package starts for one test. No other member can exist, so it searches for none.
     package static let throwaway = "STORMO_THROWAWAY"
+    /// Set for the children of a `stormo up` that makes the first administrator itself.
+    package static let demo = "STORMO_DEMO"
     /// Set for the command of `stormo lock`: the lock's name.
     package static let lockName = "STORMO_LOCK_NAME"
     /// Set for the command of `stormo lock`: the fencing token.
@@ -20,5 +22,5 @@ package enum InternalVariables {
         "STORMO_UNCHECKED_CORE",
     ]
     /// All of them.
-    package static let all = [lifeline, throwaway, lockName, lockToken] + ofMessages + ofTests
+    package static let all = [lifeline, throwaway, demo, lockName, lockToken] + ofMessages + ofTests
 }

@@ -37,12 +37,14 @@ struct TraceCommand: AsyncParsableCommand {
         }
         let session = try ClientSession(flags, name: "trace")
         let (spans, topics, silent) = try await session.run { client in
-            async let spans = client.fromNodes { client, node throws(ClientError) in
-                try await client.spans(of: trace ?? .none, at: node)
+            let spans = SideTask {
+                await client.fromNodes { client, node throws(ClientError) in
+                    try await client.spans(of: trace ?? .none, at: node)
+                }
             }
-            async let topics = try? client.topics()
-            let found = await spans
-            let known = await topics ?? []
+            let topics = SideTask { try? await client.topics() }
+            let found = await spans.value
+            let known = await topics.value ?? []
             let silent = client.cluster?.ringMembers.filter { found[$0.id] == nil }.map(\.name).sorted() ?? []
             return (found.values.flatMap(\.self), known, silent)
         }

@@ -1,4 +1,5 @@
 import CommandKit
+import FoundationEssentials
 import Gateway
 import Settings
 import Telemetry
@@ -27,6 +28,7 @@ extension GatewayConfiguration {
             }
         }
         trustsHost = try settings.value(GatewaySettings.trustThisHost)
+        isDemo = ProcessInfo.processInfo.environment[InternalVariables.demo] != nil
         auditTopic = try settings.optional(GatewaySettings.auditTopic)
         servesSQS = try settings.value(GatewaySettings.sqs)
         sqsPartitions = try settings.value(GatewaySettings.sqsPartitions)

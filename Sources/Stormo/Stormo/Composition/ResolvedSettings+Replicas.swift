@@ -8,6 +8,6 @@ extension ResolvedSettings {
             let ratio = try optional(NodeSettings.replicationRatio), ratio > 0
         else { return try value(NodeSettings.replicationFactor) }
         let replicas = Int((ratio * Double(try value(CommonSettings.seeds).count)).rounded(.toNearestOrEven))
-        return min(max(1, replicas), NodeSettings.replicasMax)
+        return min(max(1, replicas), NodeSettings.replicasByRatioMax)
     }
 }

@@ -1,4 +1,5 @@
 import Settings
+import Wire
 
 /// Settings of `stormo node`.
 enum NodeSettings {
@@ -37,15 +38,17 @@ enum NodeSettings {
         .node, "zone", default: "default", bytesMax: 255,
         "Failure domain of the node (rack, room, site). Replicas are spread over different zones when there are enough."
     )
-    static let replicasMax = 16
+    /// The most replicas that `replicationRatio` gives.
+    static let replicasByRatioMax = 16
     static let replicationFactor = Setting.integer(
-        .node, "replication-factor", default: 3, in: 1...replicasMax, unit: "replicas",
+        .node, "replication-factor", default: 3, in: 1...WireLimits.ringMembersMax, unit: "replicas",
         aliases: [EnvironmentAlias("REPLICATION_FACTOR")],
         "Replicas of every key. Read when the cluster is bootstrapped; 'stormo ring set-replicas' changes it later. A "
             + "smaller cluster has as many replicas as nodes.")
     static let replicationRatio = Setting.number(
         .node, "replication-ratio", default: nil, in: 0...1, aliases: [EnvironmentAlias("REPLICATION_RATIO")],
-        "Replicas of every key as a share of the seeds, rounded. Ignored if it is 0 or node.replication-factor is given."
+        "Replicas of every key as a share of the seeds, rounded, and at most \(replicasByRatioMax). Ignored if it is 0 or "
+            + "node.replication-factor is given."
     )
     static let virtualNodes = Setting.integer(
         .node, "virtual-nodes", default: 64, in: 1...1_024, unit: "tokens",

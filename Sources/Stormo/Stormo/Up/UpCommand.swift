@@ -91,6 +91,7 @@ struct UpCommand: AsyncParsableCommand {
         }
         // The administrator is there to sign in; whoever only tries the cluster need not.
         let hasOwnAccount = settings.isGiven(GatewaySettings.adminPass.definition)
+        if !hasOwnAccount { environment[InternalVariables.demo] = "true" }
         if !hasOwnAccount, !settings.isGiven(GatewaySettings.trustThisHost.definition) {
             environment[GatewaySettings.trustThisHost.definition.variable] = "true"
         }

@@ -5,7 +5,8 @@ package import Wire
 /// (docs/internals/gateway.md).
 ///
 /// A change counts once most copies have it, and a reader takes the newest of most copies, so it never finds an earlier value. A copy
-/// is valid only under the ring that it names, because a ring of fewer than five members keeps none up to date.
+/// is valid only under the ring that it names, because a ring of fewer than five members keeps none up to date. A key that never
+/// changes needs neither rule.
 package final class CopiedKey: Sendable {
     /// Version 1 of the stored form is the ring's epoch, the key's version and its optional value.
     private struct Copy: Sendable {
@@ -22,18 +23,19 @@ package final class CopiedKey: Sendable {
     private static let membersMin = 5
 
     private let key: Key
+    private let isConstant: Bool
     /// The newest state that this process has read, and whether most copies have it.
     private let latest = Mutex<(copy: Copy, isCopied: Bool)?>(nil)
 
-    /// `key` belongs to the family `SystemKeys.gateway`.
-    package init(_ key: Key) { self.key = key }
+    /// `key` belongs to the family `SystemKeys.gateway`. It is constant if its first value is never changed or deleted.
+    package init(_ key: Key, isConstant: Bool = false) { (self.key, self.isConstant) = (key, isConstant) }
 
     /// Reads the key at a quorum, or else its copies. Throws if these cannot prove the value.
     package func value(in client: StormoClient) async throws(ClientError) -> [UInt8]? {
         do throws(ClientError) { return try await read(from: client).value } catch {
-            guard error.lacksQuorum, Self.keepsCopies(client), let copy = await readCopies(from: client) else {
-                throw error
-            }
+            guard error.lacksQuorum, Self.keepsCopies(client),
+                let copy = isConstant ? await readAnyCopy(from: client) : await readCopies(from: client)
+            else { throw error }
             return copy.value
         }
     }
@@ -72,11 +74,17 @@ package final class CopiedKey: Sendable {
         return copy
     }
 
+    /// Only committed values are copied, so one replica of one copy proves a constant.
+    private func readAnyCopy(from client: StormoClient) async -> Copy? {
+        await client.getEach(copyKeys, consistency: .one).lazy
+            .compactMap { (try? $0.get()).flatMap { Self.decode($0.value) } }.first { $0.value != nil }
+    }
+
     private func readCopies(from client: StormoClient) async -> Copy? {
         // A program of an earlier release changes the key without its copies. A surviving replica may have seen that.
-        async let survivor = try? client.cell(of: key, consistency: .one)
+        let survivor = SideTask { try? await client.cell(of: self.key, consistency: .one) }
         let results = await client.getEach(copyKeys)
-        let survivingVersion = await survivor?.version ?? .zero
+        let survivingVersion = await survivor.value?.version ?? .zero
         let found = results.compactMap { (try? $0.get()).flatMap { Self.decode($0.value) } }
         let answered = results.count { if case .success = $0 { true } else { false } }
         guard 2 * answered > Self.copies, let newest = found.max(by: { $0.isOlder(than: $1) }),

@@ -18,19 +18,21 @@ package struct ClusterContents: Sendable {
     /// Reads the positions before the logs, so that none lies beyond the end of its log.
     package init(from client: StormoClient, includesGroups: Bool) async {
         let (queueListing, groupListing) = (QueueListing(client: client), GroupListing(client: client))
-        async let readQueues = try? queueListing.scan(nil)
-        async let readPositions = try? groupListing.positions(of: nil)
+        let readQueues = SideTask { try? await queueListing.scan(nil) }
+        let readPositions = SideTask { try? await groupListing.positions(of: nil) }
         let survey: LogSurvey
         do throws(ClientError) {
             let listing = TopicListing(client: client)
             var listed = try await listing.all()
             // A topic that was created during the scans must not look deleted.
             let ids = Set(listed.map(\.id))
-            let missing = await (readQueues ?? []).map(\.definition).filter { $0.topicID.map(ids.contains) == false }
+            let missing = await (readQueues.value ?? []).map(\.definition).filter {
+                $0.topicID.map(ids.contains) == false
+            }
             for topic in try await listing.named(missing.map(\.topic)) where !ids.contains(topic.id) {
                 listed = (listed.filter { $0.name != topic.name } + [topic]).sorted { $0.name < $1.name }
             }
-            _ = await readPositions
+            _ = await readPositions.value
             survey = await LogSurvey(listed, client: client)
         } catch {
             topics = .failure(error)
@@ -39,11 +41,11 @@ package struct ClusterContents: Sendable {
         }
         topics = .success(survey.topics)
         lateNodes = survey.lateNodes
-        let found = await readQueues
-        async let described = queueListing.describe(found ?? [], in: survey)
-        let positions = await readPositions
+        let found = await readQueues.value
+        let described = SideTask { await queueListing.describe(found ?? [], in: survey) }
+        let positions = await readPositions.value
         groupsIdleMs = groupListing.idleMs(positions ?? [], in: survey)
         if let listed = includesGroups ? positions : [] { groups = try? await groupListing.states(listed, in: survey) }
-        if found != nil { queues = await described }
+        if found != nil { queues = await described.value }
     }
 }

@@ -10,13 +10,14 @@ package struct SurvivingTopics: Sendable {
     /// A result that is put together by hand.
     package init(topics: [TopicInfo], unreadable: [String]) { (self.topics, self.unreadable) = (topics, unreadable) }
 
-    /// Nil unless most members can tell of their copies.
+    /// Nil unless enough members for one quorum can tell of their copies.
     init?(from client: StormoClient) async {
-        let members = client.cluster?.ring?.members.map(\.id) ?? []
+        guard let ring = client.cluster?.ring else { return nil }
+        let members = ring.members.map(\.id)
         let engine = client.router.engine
         let copies = await pipelined(members, inFlightMax: members.count) { try? await Self.copies(at: $0, engine) }
             .compactMap(\.self)
-        guard 2 * copies.count > members.count else { return nil }
+        guard copies.count >= ring.quorum else { return nil }
         let newest = Dictionary(copies.joined().map { ($0.key, $0.cell) }) { $0.version > $1.version ? $0 : $1 }
         let names = newest.filter { $0.value.content != .tombstone }.keys.map {
             String(decoding: $0.bytes.dropFirst(TopicRegister.keyPrefix.count), as: UTF8.self)

@@ -28,7 +28,7 @@ struct DelayedWrites {
 
     /// `nowMs` is the cluster's time. A date that has come waits for the present of dated timers. The time is part of a record's
     /// key, so the first millisecond is taken whose key is not lost.
-    func writes(nowMs: UInt64, leads: LeadHistory, pointers: [Key: [UInt8]], isLost: (Key) -> Bool) throws(WireError)
+    func writes(nowMs: UInt64, leads: LeadHistory, pointers: [Key: [UInt8]], isLost: ((Key) -> Bool)?) throws(WireError)
         -> [Transact.Write]
     {
         var (puts, others) = ([Transact.Write](), [Transact.Write]())
@@ -36,8 +36,10 @@ struct DelayedWrites {
             let fromMs = due.basis == .delay ? nowMs : nowMs.less(leads.settledLeadMs(atMs: nowMs))
             let wantedMs = fromMs + due.delayMs(from: fromMs)
             let dueMs =
-                (wantedMs...wantedMs + Self.postponementMsMax).first {
-                    !isLost(self.id(at: index, dueMs: $0).key(dueMs: $0))
+                isLost.flatMap { isLost in
+                    (wantedMs...wantedMs + Self.postponementMsMax).first {
+                        !isLost(self.id(at: index, dueMs: $0).key(dueMs: $0))
+                    }
                 } ?? wantedMs
             let id = id(at: index, dueMs: dueMs)
             let waiting = WaitingRecord(

@@ -86,7 +86,7 @@ extension StormoClient {
                 let found = try await values(ofSystemKeys: delayed.pointers + delayed.topicKeys)
                 mayUseCache = delayed.topicKeys.allSatisfy(found.keys.contains)
                 request.writes += try Self.coding { () throws(WireError) in
-                    try delayed.writes(nowMs: router.nowMs, leads: leads, pointers: found, isLost: hasLostMajorityAlone)
+                    try delayed.writes(nowMs: router.nowMs, leads: leads, pointers: found, isLost: testForLostKeys)
                 }
             } catch { throw .cluster(error) }
         }

@@ -47,7 +47,7 @@ final class KeyLoad: Sendable {
         }
         try await eventually(
             "\(names) get \(count) more answers of each kind, since \(before); now \(history.counts)\n\(history.failures)",
-            within: seconds, cluster.running
+            within: seconds, cluster.nodesAndGateways
         ) {
             names.allSatisfy(isDone)
         }

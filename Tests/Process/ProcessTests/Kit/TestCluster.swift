@@ -189,6 +189,9 @@ final class TestCluster: Sendable {
     /// All nodes' present or last processes.
     var running: [StormoProcess] { processes.withLock { $0.compactMap { $0 } } }
 
+    /// The nodes and every gateway that was started, whose logs explain a failure.
+    var nodesAndGateways: [StormoProcess] { running + gateways.withLock { $0 } }
+
     /// A client that is ready and knows at first only the nodes named (all when none is).
     func client(seeds: [String]? = nil) async throws -> StormoClient {
         let client = connect(to: seeds ?? self.seeds)
