@@ -50,7 +50,7 @@ class Subject:
         self.client.create_queue(self.name, self.name, **{"ack_wait": 600, **settings})
 
     def describe(self, kind):
-        response = self.http.get(f"/{kind}/{self.name}")
+        response = kit.eventually(lambda: (one := self.http.get(f"/{kind}/{self.name}")).status_code != 503 and one)
         return {} if response.status_code == 404 else response.raise_for_status().json()
 
     def count_records(self):
@@ -60,7 +60,8 @@ class Subject:
         return len(list(self.client.scheduled(self.name)))
 
     def count_messages(self, *states):
-        return sum(self.describe("queues")[state] for state in states)
+        # A count is unknown while its partition's primary does not respond.
+        return sum(kit.eventually(lambda: None not in (counts := [*map(self.describe("queues").__getitem__, states)]) and counts))
 
     def schedule(self, value):
         self.client.put_schedule(self.name, self.name, value, cron=NEVER)

@@ -130,7 +130,7 @@ class Lane:
         attempt = FirstAttempt(self, case, tally)
         proxy.rule = attempt.pass_on
         error = call.make(subject).get("raises")
-        attempt.raise_own_failure()
+        attempt.wait_for_rival()
         outcome = "returned" if not error else "unknown" if error["name"] == "OutcomeUnknown" else "refused"
         assert attempt.request, "the call sent no request that could change anything"
         during = tally.count()
@@ -141,7 +141,7 @@ class Lane:
         tally.undo(call.undo)
         is_met = attempt.finish()
         total = tally.count()
-        assert total == during or (outcome == "unknown" and total == 1), f"it acted after it had {outcome}"
+        assert total == during or (outcome == "unknown" and total == 1), f"it {outcome} after {during} effects, and now has {total}"
         return outcome if is_met else None
 
     def _write_conditionally(self, subject):
@@ -184,6 +184,7 @@ class FirstAttempt:
     def __init__(self, lane, case, tally):
         self._lane, self._case, self._tally = lane, case, tally
         self.request, self._response, self._failure = None, None, None
+        self._has_ended = threading.Event()
 
     def pass_on(self, request):
         if self.request:
@@ -200,9 +201,13 @@ class FirstAttempt:
                 self._tally.undo(self._case.call.rival or self._case.call.undo)
         except (AssertionError, OSError, httpx.HTTPError, stormo.StormoError) as error:
             self._failure = error
+        finally:
+            self._has_ended.set()
         return None
 
-    def raise_own_failure(self):
+    def wait_for_rival(self):
+        """The client can give up on its first attempt while the rival still changes the tally. Raises the rival's failure."""
+        assert not self.request or self._has_ended.wait(kit.PATIENCE_SECONDS), "the rival did not end"
         if self._failure:
             raise self._failure
 

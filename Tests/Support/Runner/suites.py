@@ -24,8 +24,9 @@ TIERS = {
     ),
     "upgrade": ("Upgrade",),
 }
-# These assert a short pause, or that no follower falls behind, and fail for lack of CPU time beside other suites.
-ALONE = ("Outages/",)
+# These fail for lack of CPU time beside other suites. Outages assert a short pause, or that no follower falls behind. A part of the
+# sweep keeps two cores busy by itself, and its own reads must succeed.
+ALONE = ("Outages/", "RetrySweep/whole")
 
 
 def tier_of(name):
