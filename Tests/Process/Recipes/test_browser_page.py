@@ -48,7 +48,7 @@ def proxy(cluster, client, tmp_path):
 
 def test_the_page_survives_a_502_a_503_and_a_dead_gateway(cluster, client, proxy):
     def expect(state):
-        kit.eventually(lambda: page.texts("#order") == [state])
+        page.expect("the order", lambda: page.texts("#order"), [state])
 
     def change(state):
         client.put(KEY, {"state": state})
