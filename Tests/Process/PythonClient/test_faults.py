@@ -147,21 +147,30 @@ def test_a_gateway_that_pauses_gets_no_request_per_call(client, proxy, topic, me
 
 
 @pytest.mark.parametrize("failure", [callers.RESET, callers.refusal(503, "overloaded")], ids=["reset", "overloaded"])
-@pytest.mark.parametrize("method", ["get", "put"])
-def test_a_shared_request_that_fails_is_repeated_as_one(client, proxy, name, method, failure):
-    failed = set()
+@pytest.mark.parametrize(("method", "delay"), [("get", 0), ("put", 0), ("put", 1.7)], ids=["get", "put", "late-put"])
+def test_a_shared_request_that_fails_is_repeated_as_one(client, proxy, name, method, delay, failure):
+    """The gateway itself refuses writes that have outlasted their write id, as they can on a busy machine. Each costs one more entry."""
+    failed, refused, delays = {}, [], [delay]
+
+    def forward(seen):
+        status, _, body = response = seen.forward()
+        results = json.loads(body).get("results", []) if status == 200 else [{"status": status}] * len(seen.entries)
+        refused.extend(result for result in results if result.get("status", 200) >= 500)
+        return response
 
     def fail_once(seen):
+        if seen.body in failed and delays:
+            time.sleep(delays.pop())
         if len(seen.entries) <= 1 or seen.body in failed:
-            return seen.forward()
-        failed.add(seen.body)
+            return forward(seen)
+        failed[seen.body] = len(seen.entries)
         return failure if failure is not callers.RESET else seen.forward() and failure
 
     proxy.rule = fail_once
     client.results(call(method, f"{name}{n}", *[n] * (method == "put")) for n in range(100))
-    shared = collections.Counter(seen.body for seen in proxy.seen if len(seen.entries) > 1)
-    assert shared and set(shared.values()) == {2}
-    assert sum(len(seen.entries) or 1 for seen in proxy.seen) == 100 + sum(len(next(iter(json.loads(body).values()))) for body in shared)
+    sent = collections.Counter(seen.body for seen in proxy.seen)
+    assert failed and all(sent[body] >= 2 for body in failed)
+    assert sum(len(seen.entries) or 1 for seen in proxy.seen) == 100 + sum(failed.values()) + len(refused)
 
 
 def test_a_lost_response_is_recalled_from_its_gateway_without_a_wait(connect, cluster, proxy, other, name):
