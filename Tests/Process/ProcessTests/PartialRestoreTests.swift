@@ -256,11 +256,17 @@ extension ProcessTests {
             }
         }
 
-        @Test func `a save outlasts a cluster that does not respond for a while`() async throws {
+        @Test(arguments: [false, true])
+        func `a save outlasts a cluster that does not respond for a while`(isLossKnown: Bool) async throws {
             try await withSite(nodes: 3) { site, client in
                 try await site.publish(0..<3, to: "orders")
                 for index in 1..<3 { site.cluster[index].signal(SIGSTOP) }
-                let save = try site.start(["save", site.backups])
+                try await eventually("the first node has lost the others") {
+                    guard isLossKnown else { return true }
+                    return try await site.cluster.statistic("members_alive", of: 0, by: client) == 1
+                }
+                // The command's deadline comes before the frozen nodes' handshakes time out.
+                let save = try site.start(["save", site.backups, "--timeout", "4s"])
                 try await eventually("a request has failed", [save]) { save.log.contains("retrying") }
                 for index in 1..<3 { site.cluster[index].signal(SIGCONT) }
                 #expect(try await save.waitForExit(within: 60) == .code(0), "\(save.logTail())")

@@ -124,8 +124,10 @@ final class RouterEngine: @unchecked Sendable {
         armSweep()
     }
 
+    private var hasRingAndNode: Bool { ring != nil && !open.isEmpty }
+
     private var isReady: Bool {
-        guard ring != nil, !open.isEmpty else { return false }
+        guard hasRingAndNode else { return false }
         // The first one that answers may be cut off from the others: those are heard too, unless they cannot be reached from here either.
         guard cluster.withLock({ $0?.isSeenAlone ?? false }) else { return true }
         return links.allSatisfy { !$0.isNew && ($0.connection == nil || $0.isClockRight || $0.isSilent) }
@@ -490,7 +492,8 @@ final class RouterEngine: @unchecked Sendable {
         var refusal = links.refusal
         if case .conflict(let text) = seedCheck.verdict { refusal = (.wrongCluster, text) }
         if let refusal { return readyWaiters.resume(returning: .refused(refusal.code, refusal.words)) }
-        readyWaiters.resume(dueBy: now, returning: .unreachable(report))
+        // A frozen node's handshake can outlast the deadline, and the node that has answered is then all there is.
+        readyWaiters.resume(dueBy: now, returning: hasRingAndNode ? nil : .unreachable(report))
     }
 
     // MARK: The cluster
