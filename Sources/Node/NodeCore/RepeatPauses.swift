@@ -22,8 +22,15 @@ package struct RepeatPauses<Subject: Hashable & Sendable>: Sendable {
 
     /// It is said now.
     package mutating func say(_ subject: Subject, nowMs: UInt64) {
-        said = said.filter { nowMs < $0.value.atMs + $0.value.pauseMs * Self.pausesRemembered }
+        forgetOld(nowMs: nowMs)
         let pauseMs = said[subject].map { min($0.pauseMs * 2, pausesMs.upperBound) } ?? pausesMs.lowerBound
         said[subject] = Said(atMs: nowMs, pauseMs: pauseMs)
+    }
+
+    /// Drops what would count as new if it came again.
+    package mutating func forgetOld(nowMs: UInt64) {
+        for (subject, last) in said where nowMs >= last.atMs + last.pauseMs * Self.pausesRemembered {
+            said[subject] = nil
+        }
     }
 }

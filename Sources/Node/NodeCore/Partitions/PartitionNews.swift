@@ -57,6 +57,7 @@ struct PartitionNews {
 
     /// The next line whose time has come.
     mutating func next(nowMs: UInt64) -> (level: NoteLevel, text: String)? {
+        pauses.forgetOld(nowMs: nowMs)
         guard let index = entries.firstIndex(where: { isDue($0, nowMs) }) else { return nil }
         let entry = entries.remove(at: index)
         pauses.say(entry.sentence, nowMs: nowMs)
