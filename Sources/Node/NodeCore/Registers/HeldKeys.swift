@@ -23,6 +23,7 @@ extension RegisterCoordinator {
         switch (operation.goal, found.cell.intent) {
         case (.read(.one), _), (.read(.local), _), (_, nil): show(found.cell, to: operation, &context)
         case (_, let intent?):
+            operation.hasMetIntent = true
             suspend(operation, &context)
             waiters.add(reader: operation.id, on: operation.key)
             context.inspect(intent, on: operation.key, for: (operation.id, operation.round))
@@ -68,10 +69,10 @@ extension RegisterCoordinator {
 
     /// Suspends a writer that has found an intent, or without one that would overtake others and has no reservation.
     mutating func wait(_ operation: Operation, for intent: Intent?, _ context: inout NodeContext) {
+        operation.hasMetIntent = true
         if intent == nil, let version = operation.expectedVersion,
             waiters.claimReservation(of: operation.key, at: version, by: operation.id)
         {
-            operation.hasMetIntent = true
             return run(operation, &context)
         }
         suspend(operation, &context)
@@ -117,7 +118,6 @@ extension RegisterCoordinator {
     mutating func suspend(_ operation: Operation, _ context: inout NodeContext) {
         operation.round = operations.nextRound(of: operation)
         (operation.phase, operation.asked) = (.awaitingRelease(untilMs: .max), 0)
-        operation.hasMetIntent = true
         pacer.finish(operation.id, nowMs: context.nowMs)
         leaveQueue(operation, wasQueued: false, &context)
     }

@@ -180,8 +180,10 @@ final class Operation {
     var overwritten: [(OperationID, Ballot?)] = []
     /// Whether a majority reported its highest ballot before the first version was made.
     var hasQueriedBallots = false
-    /// Whether it has waited for a transaction or a distant client.
+    /// Whether it has waited for a transaction.
     var hasMetIntent = false
+    /// Whether it has waited for a distant client's turn.
+    var hasWaitedForTurn = false
     /// No version that this operation makes is later.
     var versionBound: HybridTime?
     /// The milliseconds by which expiry is judged.
