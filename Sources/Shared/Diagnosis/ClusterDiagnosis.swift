@@ -268,7 +268,7 @@ package struct ClusterDiagnosis {
             }
             if statistic(.hintsPending) > 0 {
                 notes.append(
-                    "\(label) keeps \(Text.grouped(Double(statistic(.hintsPending)))) writes "
+                    "\(label) keeps \(Text.counted(statistic(.hintsPending), "write")) "
                         + "(\(Text.size(bytes: statistic(.hintsBytes)))) for nodes that missed them, the oldest written "
                         + "\(Text.duration(ms: statistic(.hintsOldestMs))) ago")
             }

@@ -45,7 +45,7 @@ package struct QueueHealth {
             if queue.hasRecentLoss {
                 return Problem(
                     .queueLosesRecords,
-                    "queue '\(queue.name)' has lost \(Self.count(queue.lost, "unsettled record")), the last of them recently",
+                    "queue '\(queue.name)' has lost \(Text.counted(queue.lost, "unsettled record")), the last of them recently",
                     fix: "publish those jobs again; unless a restore or an unclean election was the cause, \(remedy)")
             }
             guard let used = queue.retentionUsed, used >= Self.retentionUsedMax else { return nil }
@@ -66,26 +66,27 @@ package struct QueueHealth {
         return pauses + backlogs + losses + compaction
             + queues.filter { $0.deadOpen > 0 }.map { queue in
                 let topic = queue.configuration.deadLetterTopic ?? "?"
-                return "queue '\(queue.name)' has sent \(Self.count(queue.deadOpen, "dead letter")) to topic '\(topic)'"
+                return
+                    "queue '\(queue.name)' has sent \(Text.counted(queue.deadOpen, "dead letter")) to topic '\(topic)'"
             }
     }
 
     private var missingWorkers: [String] {
         let unattended = queues.filter(\.isUnattended)
         let named = unattended.prefix(Self.unattendedNamedMax).map { queue in
-            let messages = queue.ready.map { Self.count($0, "ready message") } ?? "ready messages"
+            let messages = queue.ready.map { Text.counted($0, "ready message") } ?? "ready messages"
             return "queue '\(queue.name)' has \(messages) and no worker"
         }
         let others = UInt64(unattended.count - named.count)
         return others == 0
-            ? named : named + ["messages wait without a worker in \(Self.count(others, "further queue"))"]
+            ? named : named + ["messages wait without a worker in \(Text.counted(others, "further queue"))"]
     }
 
     private static func stall(of queue: QueueInfo) -> String? {
         let stalled = UInt64(queue.partitions.count(where: \.isStalled))
         guard stalled > 0 else { return nil }
         return
-            "queue '\(queue.name)' has too many unsettled messages in \(count(stalled, "partition")), where new records wait"
+            "queue '\(queue.name)' has too many unsettled messages in \(Text.counted(stalled, "partition")), where new records wait"
     }
 
     private static func oldBacklog(of queue: QueueInfo) -> String? {
@@ -102,10 +103,6 @@ package struct QueueHealth {
     }
 
     private static func loss(of queue: QueueInfo) -> String {
-        "queue '\(queue.name)' has lost \(count(queue.lost, "unsettled record")) to retention"
-    }
-
-    private static func count(_ number: UInt64, _ noun: String) -> String {
-        "\(Text.grouped(Double(number))) \(noun)\(number == 1 ? "" : "s")"
+        "queue '\(queue.name)' has lost \(Text.counted(queue.lost, "unsettled record")) to retention"
     }
 }

@@ -20,7 +20,7 @@ struct StoredDamage {
                 problems.append(
                     Problem(
                         .damagedData,
-                        "\(label) has \(Self.count(records, "damaged record", "damaged records")) to repair",
+                        "\(label) has \(Text.counted(records, "damaged record")) to repair",
                         fix:
                             "its log names the partitions; start all of their replicas, and replace none. If no replica has a good copy, see 'stormo backup salvage --help'"
                     ))
@@ -43,11 +43,7 @@ struct StoredDamage {
             let batches = answers.statistic(CoreCounter.batchesRepaired.statistic, of: member.id)
             guard batches > 0 else { return nil }
             return
-                "\(label) has repaired \(Self.count(batches, "damaged batch", "damaged batches")) since its start: check its disk"
+                "\(label) has repaired \(Text.counted(batches, "damaged batch", plural: "damaged batches")) since its start: check its disk"
         }
-    }
-
-    private static func count(_ number: UInt64, _ one: String, _ several: String) -> String {
-        "\(Text.grouped(Double(number))) \(number == 1 ? one : several)"
     }
 }

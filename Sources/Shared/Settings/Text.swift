@@ -43,6 +43,11 @@ package enum Text {
     /// A short time with the digits that matter: 0.21 ms, 14.2 ms, 1250 ms.
     package static func time(ms: Double) -> String { fixed(ms, digits: ms < 10 ? 2 : ms < 100 ? 1 : 0) + " ms" }
 
+    /// A number with its noun: 1 write, 2,000 writes. `plural` replaces the noun with an s.
+    package static func counted(_ number: UInt64, _ noun: String, plural: String? = nil) -> String {
+        "\(grouped(Double(number))) \(number == 1 ? noun : plural ?? "\(noun)s")"
+    }
+
     /// A size as a person would say it: 512 B, 45.3 MiB.
     package static func size(bytes: UInt64) -> String {
         var size = Double(bytes)
