@@ -126,6 +126,9 @@ struct PartialRestorePlan: Sendable {
         }
     }
 
+    private static let deletionWarning =
+        "That deletes the jobs that were published since the backup, so let workers finish them first"
+
     /// An owning queue deletes what it has settled, so it needs the topic as it was saved, and for itself.
     private func checkOwnedTopic(of queue: SavedQueue, named name: String) async throws {
         guard let topic = topics.first(where: { $0.restore.name == queue.topic }), topic.existing != nil,
@@ -136,6 +139,7 @@ struct PartialRestorePlan: Sendable {
         if let other = readers.first {
             throw BackupError.selection(
                 "queue '\(name)' owns topic '\(queue.topic)', which queue '\(other.name)' reads now: delete that queue first"
+                    + (other.configuration.ownsTopic ? ". \(Self.deletionWarning)" : "")
             )
         }
         let hasAllRecords = zip(topic.existing?.partitions ?? [], topic.restore.saved.partitions).allSatisfy {
@@ -144,7 +148,7 @@ struct PartialRestorePlan: Sendable {
         }
         guard topic.isInUse || !hasAllRecords else { return }
         throw BackupError.selection(
-            "queue '\(name)' has used its topic '\(queue.topic)' since the backup, and deletes settled records: delete the queue, and restore it again"
+            "queue '\(name)' has used its topic '\(queue.topic)' since the backup, and deletes settled records: delete the queue, and restore it again. \(Self.deletionWarning)"
         )
     }
 

@@ -128,7 +128,7 @@ struct QueueCommand: AsyncParsableCommand {
         )
 
         @Argument(help: "The queue.") var queue: String
-        @Flag(help: "Yes, forget which of its messages are settled.") var yes = false
+        @Flag(help: "Yes, forget its progress, and delete its jobs if it owns its topic.") var yes = false
         @OptionGroup var flags: ClientFlags
         @OptionGroup var format: OutputOptions
 
