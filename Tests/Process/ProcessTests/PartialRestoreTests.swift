@@ -180,9 +180,9 @@ extension ProcessTests {
         @Test func `the advice to delete a queue that owns its topic says which jobs that deletes`() async throws {
             try await withSite { site, client in
                 try #require(try await site.cluster.command("queue create mail --owns-topic").code == 0)
-                try await site.publish(0..<2, to: "mail")
+                try await site.publish(0..<1, to: "mail")
                 try await site.save()
-                #expect(try await site.work(2, in: "mail").count == 2)
+                #expect(try await site.work(1, in: "mail") == [0])
                 try await site.publish(2..<3, to: "mail")
                 for flags in ["--overwrite", "--as other"] {
                     try await site.restore(
