@@ -8,9 +8,8 @@ struct Twin: Hashable, Sendable {
 
 // How claims about members change the table.
 extension Swim {
-    /// Takes in a claim. A full state may be old, as after a healed partition, so what it calls dead is only suspected
-    /// here first and can refute.
-    mutating func merge(_ claim: MembershipUpdate, fromState: Bool = false) {
+    /// Takes in a claim. A member whose death `isDoubtful` is only suspected here first, and can refute.
+    mutating func merge(_ claim: MembershipUpdate, isDoubtful: Bool = false) {
         let identity = claim.identity
         guard canBeMember(identity) else { return }
         guard identity.id != local.id else {
@@ -24,11 +23,11 @@ extension Swim {
         // Nearly all that comes is known: nothing is copied to find that out.
         let knownState = table.members[index].state
         let knownIncarnation = table.members[index].identity.incarnation
-        let isOldDeath = fromState && claim.state == .dead && table.members[index].isPresent
-        let state = isOldDeath ? .suspect : claim.state
+        let mayRefute = isDoubtful && claim.state == .dead && table.members[index].isPresent
+        let state = mayRefute ? .suspect : claim.state
         if (identity.incarnation, rank(state)) > (knownIncarnation, rank(knownState)) {
             enter(identity, state, source: claim.source)
-            if isOldDeath, let member = table[identity.id] {
+            if mayRefute, let member = table[identity.id] {
                 send(.gossip, to: identity.address, first: [update(about: member)])
             }
         } else if state == .suspect, knownState == .suspect, identity.incarnation == knownIncarnation {

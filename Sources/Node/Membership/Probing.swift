@@ -171,15 +171,26 @@ extension Swim {
     private mutating func askHelpers(_ index: Int) {
         let probe = probes[index]
         guard let target = table[probe.target] else { return }
-        let helpers = randomMembers(configuration.indirectProbes) {
-            $0.state == .alive && $0.identity.id != probe.target
-        }
+        let helpers = chooseHelpers(toReach: probe.target)
         probes[index].helpers = helpers.count
         for helper in helpers {
             send(
                 .pingRequest(sequence: probe.sequence, target: probe.target, address: target.identity.address),
                 to: helper.identity.address)
         }
+    }
+
+    /// Draws helpers, with the bridge among them: where one member alone connects two others, chance would miss it again and
+    /// again. One helper is always left to chance, so that a bridge which no longer works is replaced.
+    private mutating func chooseHelpers(toReach target: NodeID) -> [MembershipMember] {
+        let canHelp: (MembershipMember) -> Bool = { $0.state == .alive && $0.identity.id != target }
+        var helpers = randomMembers(configuration.indirectProbes, where: canHelp)
+        if helpers.count > 1, let bridge, let member = table[bridge], canHelp(member),
+            !helpers.contains(where: { $0.identity.id == bridge })
+        {
+            helpers[0] = member
+        }
+        return helpers
     }
 
     private mutating func fail(_ probe: Probe) {
@@ -196,10 +207,11 @@ extension Swim {
         }
     }
 
-    mutating func acknowledged(sequence: UInt32, subject: NodeID) {
+    mutating func acknowledged(sequence: UInt32, subject: NodeID, by sender: NodeID) {
         if let index = probes.firstIndex(where: { $0.sequence == sequence && $0.target == subject }) {
             probes.remove(at: index)
             health.better()
+            if sender != subject { bridge = sender }
         } else if let index = relays.firstIndex(where: { $0.sequence == sequence && $0.target == subject }) {
             let relay = relays.remove(at: index)
             send(.ack(sequence: relay.requesterSequence, subject: subject), to: relay.requesterAddress)

@@ -23,9 +23,7 @@ extension Swim {
         let incarnation = local.incarnation
         notifyIfForgotten(sender)
         merge(MembershipUpdate(state: .alive, identity: sender, source: sender.id))
-        var isState = false
-        if case .state = message.content { isState = true }
-        for update in message.updates { merge(update, fromState: isState) }
+        for update in message.updates { merge(update, isDoubtful: isDoubtfulDeath(update, in: message)) }
 
         guard !answer(message) else { return }
         // Never correct a correction: two nodes that cannot settle what they hold of each other would go on for ever.
@@ -33,6 +31,15 @@ extension Swim {
         if local.incarnation != incarnation || (needsNotice(sender) && !isCorrection) {
             send(.gossip, to: sender.address, first: correction(of: sender))
         }
+    }
+
+    /// A full state may be old, as after a healed partition. A sender whose own verdict arrives before its suspicion, or just
+    /// after it, may reach so few members that the suspect has had no chance to refute.
+    private func isDoubtfulDeath(_ claim: MembershipUpdate, in message: MembershipMessage) -> Bool {
+        guard claim.state == .dead else { return false }
+        if case .state = message.content { return true }
+        guard claim.source == message.sender.id, let member = table[claim.identity.id] else { return false }
+        return member.state == .alive || nowMs < member.sinceMs + configuration.gossipIntervalMs
     }
 
     /// A node needs an id to be distinguished and an address to be probed.
@@ -51,7 +58,7 @@ extension Swim {
             send(content, to: sender.address, first: correction(of: sender))
             return true
         case .ack(let sequence, let subject):
-            acknowledged(sequence: sequence, subject: subject)
+            acknowledged(sequence: sequence, subject: subject, by: sender.id)
             return false
         case .pingRequest(let sequence, let target, let address):
             relay(sequence: sequence, to: target, at: address, for: sender.address)

@@ -72,6 +72,8 @@ package struct Swim: Sendable {
     var connections = LostConnections()
     var probeOrder: [NodeID] = []
     var probeCursor = 0
+    /// The helper that has last passed on the answer of a member which did not answer directly.
+    var bridge: NodeID?
     var sequence: UInt32
     var nextProbeMs: UInt64 = 0
 

@@ -159,7 +159,7 @@ import Wire
         let victim = network.nodes[3].swim.local
         let rumour = MembershipMessage(
             sender: network.nodes[1].swim.local, content: .gossip,
-            updates: [MembershipUpdate(state: .dead, identity: victim, source: NodeID(2))])
+            updates: [MembershipUpdate(state: .dead, identity: victim, source: NodeID(3))])
         network.give(.received(from: NodeID(2), bytes: rumour.encoded()), to: 0)
         #expect(network.state(of: 4, at: 0) == .dead)
         #expect(network.run(forMs: 2_000) { $0.agrees })
