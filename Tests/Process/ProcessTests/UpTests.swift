@@ -60,7 +60,9 @@ extension ProcessTests {
                 directory: UpDirectory(path: data))
             do {
                 try await eventually("the gateway is ready", within: 30, [process]) {
-                    try await running.http.call("GET", "/ready").status == 200
+                    // Until this `up` has taken over the directory, the gateway of a killed one may still answer.
+                    guard try running.directory.state()?.supervisor == process.pid else { return false }
+                    return try await running.http.call("GET", "/ready").status == 200
                 }
                 try await body(running)
             } catch {
