@@ -25,8 +25,8 @@ TIERS = {
     "upgrade": ("Upgrade",),
 }
 # These fail for lack of CPU time beside other suites. Outages assert a short pause, or that no follower falls behind. A part of the
-# sweep keeps two cores busy by itself, and its own reads must succeed.
-ALONE = ("Outages/", "RetrySweep/whole")
+# sweep keeps two cores busy by itself, and its own reads must succeed. Compressing the Debian package takes both cores too.
+ALONE = ("Outages/", "RetrySweep/whole", "PackageTests")
 
 
 def tier_of(name):
