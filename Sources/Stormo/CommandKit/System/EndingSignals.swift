@@ -86,9 +86,14 @@ package enum EndingSignals {
 
     /// Ends the process with a code after some seconds, whatever it still waits for.
     package static func exit(_ code: Int32, afterSeconds seconds: UInt32) {
-        DetachedThread.start {
-            sleep(seconds)
-            _exit(code)
-        }
+        DetachedThread.start { exitAfterSleeping(code, seconds: seconds) }
+    }
+
+    /// Blocks this thread for all of the seconds, even if it handles signals meanwhile, and then ends the process.
+    package static func exitAfterSleeping(_ code: Int32, seconds: UInt32) -> Never {
+        var wanted = timespec(tv_sec: Int(seconds), tv_nsec: 0)
+        var left = timespec()
+        while nanosleep(&wanted, &left) != 0, errno == EINTR { wanted = left }
+        _exit(code)
     }
 }

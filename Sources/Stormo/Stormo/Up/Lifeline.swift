@@ -26,8 +26,7 @@ enum Lifeline {
                 if count == 0 || (count < 0 && errno != EINTR) { break }
             }
             kill(getpid(), SIGTERM)
-            sleep(graceSeconds)
-            _exit(1)
+            EndingSignals.exitAfterSleeping(1, seconds: graceSeconds)
         }
     }
 }
