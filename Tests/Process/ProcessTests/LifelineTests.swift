@@ -23,10 +23,12 @@ extension ProcessTests {
                     try await HTTPCaller(port: port).call("GET", "/ready").status == 503
                 }
             }
+            var round = 0
             try await eventually("the gateway has ended") {
-                // The kernel prefers the thread that a signal is addressed to.
+                // The kernel prefers the thread that a signal is addressed to. It merges signals that are sent together.
                 let threads = (try? FileManager.default.contentsOfDirectory(atPath: "/proc/\(gateway.pid)/task")) ?? []
-                for thread in threads.compactMap({ pid_t($0) }) { kill(thread, SIGHUP) }
+                if !threads.isEmpty, let thread = pid_t(threads[round % threads.count]) { kill(thread, SIGHUP) }
+                round += 1
                 return gateway.exit != nil
             }
             #expect(gateway.exit == .code(0), "\(gateway.logTail())")
