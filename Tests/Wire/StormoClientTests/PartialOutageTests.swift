@@ -37,6 +37,31 @@ import Wire
         await cluster.stop()
     }
 
+    @Test func `a read of a lost key ends after one round while half of the ring is dead`() async throws {
+        let cluster = try await FakeCluster.start(6)
+        let ring = try #require(cluster.ring)
+        let members = ring.members.map { member in
+            MemberInfo(
+                identity: PeerIdentity(
+                    role: .node, id: member.id, name: member.name, incarnation: 1, address: member.address),
+                state: member.id > NodeID(3) ? .dead : .alive)
+        }
+        for member in ring.members {
+            let node = try #require(cluster.node(member.id))
+            let state = ClusterState(name: "test", answeredBy: member.id, ring: ring, members: members)
+            node.script { [refusal = node.refusal(.noQuorum)] message in
+                if message.type == .readRequest { return .answer(refusal) }
+                return message == .clusterRequest ? .answer(.clusterState(state)) : nil
+            }
+        }
+        try await cluster.withClient { client in
+            while await client.answeringNodes().count < 6 { await Task.yield() }
+            await #expect(throws: ClientError.self) { try await client.get(Key("a")) }
+            #expect(cluster.nodes.flatMap(\.received).count { $0.type == .readRequest } <= ring.members.count)
+        }
+        await cluster.stop()
+    }
+
     @Test func `a delayed record is postponed only while its key is lost`() throws {
         let publish = Transaction.Publish("t", Record(value: "1"), due: .after(ms: 1_000))
         let delayed = DelayedWrites(of: Transaction(records: Array(repeating: publish, count: 50)), idempotency: nil)

@@ -6,10 +6,12 @@ package import Wire
 /// That node may be the one that is cut off, so the others get a try. Writes make one round. Reads go on until their deadline, unless
 /// the loss is evident.
 extension OpenLinks {
-    func isWorthRepeating(_ operation: Operation, in ring: KnownRing?, at now: NIODeadline) -> Bool {
+    func isWorthRepeating(_ operation: Operation, in ring: KnownRing?, _ view: ClusterState?, at now: NIODeadline)
+        -> Bool
+    {
         guard let layout = ring?.layout else { return !operation.isOnce }
         if operation.isOnce { return operation.hasHalfOfItsTime(at: now) && hasUntriedNode(for: operation, layout) }
-        return hasUntriedNode(for: operation, layout) || !isPartlyDown(layout)
+        return hasUntriedNode(for: operation, layout) || !isPartlyDown(layout, view)
     }
 
     /// If a majority of a key's replicas reach each other, one of them can coordinate it. A transaction needs more than its key.
@@ -24,9 +26,17 @@ extension OpenLinks {
     }
 
     /// Whether enough members work to give one key its majority, and enough are missing to take another's. Such a state lasts.
-    private func isPartlyDown(_ layout: RingLayout) -> Bool {
-        let working = layout.members.count { self[$0.id].map { !$0.isSilent && !$0.isDoubted } ?? false }
-        return working >= layout.quorum && layout.members.count - working > layout.replicas - layout.quorum
+    private func isPartlyDown(_ layout: RingLayout, _ view: ClusterState?) -> Bool {
+        func divides(working: Int, missing: Int) -> Bool {
+            working >= layout.quorum && missing > layout.replicas - layout.quorum
+        }
+        let heard = layout.members.filter { self[$0.id]?.isSilent == false }
+        let trusted = heard.count { self[$0.id]?.isDoubted == false }
+        // Once half of the ring is dead, every node seems cut off and is doubted, although a large ring still serves many keys.
+        return divides(working: trusted, missing: layout.members.count - trusted)
+            || divides(
+                working: heard.count { view?.state(of: $0.id) == .alive },
+                missing: layout.members.count { view?.state(of: $0.id) == .dead })
     }
 }
 

@@ -316,7 +316,7 @@ final class RouterEngine: @unchecked Sendable {
         let refusal = Refusal(error, of: operation.safety, from: link.name)
         if case .outcomeUnknown = refusal.error { counters.count(.outcomesUnknown) }
         if case .final(let error) = refusal { return operation.complete(.failure(error)) }
-        if error.code == .noQuorum, !open.isWorthRepeating(operation, in: ring, at: .now()) {
+        if error.code == .noQuorum, !open.isWorthRepeating(operation, in: ring, cluster.withLock({ $0 }), at: .now()) {
             return fail(operation, refusal.error)
         }
         operation.lastError = refusal.error
