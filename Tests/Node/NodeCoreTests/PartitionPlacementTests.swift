@@ -56,6 +56,36 @@ import Wire
         #expect(leaderships.values.allSatisfy { $0 == 4 }, "\(leaderships)")
     }
 
+    @Test(arguments: 0..<UInt64(30)) func `levelling comes to rest around an impaired node`(seed: UInt64) {
+        var random = SplitMix64(seed: seed)
+        let all = places(Array(1...5 + seed % 8), zones: seed.isMultiple(of: 2) ? [""] : ["a", "b", "c"])
+        var present = (1...40).map { number in
+            let replicas = PartitionPlacement.initialReplicas(turn: random.next(), factor: 3, over: all)
+            return PartitionPlacement.Present(
+                id: PartitionID(topic: TopicID(UInt64(number)), index: 0), replicas: replicas, factor: 3,
+                isStuck: number.isMultiple(of: 10))
+        }
+        let before = counts(present.flatMap(\.replicas))
+        let emptiest = all.map(\.node).min { before[$0] ?? 0 < before[$1] ?? 0 } ?? .none
+        func changes() -> [(id: PartitionID, replicas: [NodeID])] {
+            PartitionPlacement.changes(of: present, over: all, impaired: [emptiest], movesMax: .max)
+        }
+        for change in changes() {
+            let index = Int(change.id.topic.rawValue) - 1
+            #expect(!present[index].isStuck)
+            #expect(!change.replicas.contains(emptiest) || present[index].replicas.contains(emptiest))
+            present[index].replicas = change.replicas
+        }
+        #expect(changes().isEmpty)
+    }
+
+    @Test func `an impaired node keeps no other from getting its part`() {
+        let changes = PartitionPlacement.changes(
+            of: partitions(16, on: [1, 2, 3]), over: places([1, 2, 3, 4, 5]), impaired: [NodeID(5)], movesMax: .max)
+        let replicas = counts(changes.flatMap(\.replicas))
+        #expect(replicas[NodeID(4)] == 12 && replicas[NodeID(5)] == nil)
+    }
+
     @Test func aNewNodeGetsItsPart() {
         let present = partitions(16, on: [1, 2, 3])
         let (after, moved) = settled(present, over: places([1, 2, 3, 4]))

@@ -9,11 +9,14 @@ package struct PartitionPlacement {
         package var replicas: [NodeID]
         /// How many there should be, as far as there are hosts.
         package var factor: Int
+        /// Whether it cannot move at present. It then takes no part in levelling.
+        package var isStuck: Bool
 
-        package init(id: PartitionID, replicas: [NodeID], factor: Int) {
+        package init(id: PartitionID, replicas: [NodeID], factor: Int, isStuck: Bool = false) {
             self.id = id
             self.replicas = replicas
             self.factor = factor
+            self.isStuck = isStuck
         }
     }
 
@@ -79,26 +82,30 @@ package struct PartitionPlacement {
 
     /// The replicas that partitions should have, for those where it is another list than now: at most `movesMax` of them, so
     /// that not everything moves at once.
+    ///
+    /// Levelling gives no replica to an `impaired` node. A chain of moves that is made only in part would be planned again for ever, and a
+    /// replica behind a cut link could cost a partition its majority.
     package static func changes(
-        of partitions: [Present], over places: [Place], movesMax: Int
+        of partitions: [Present], over places: [Place], impaired: Set<NodeID> = [], movesMax: Int
     ) -> [(id: PartitionID, replicas: [NodeID])] {
         guard !places.isEmpty else { return [] }
         let placement = PartitionPlacement(places)
-        let changes = zip(partitions, placement.plan(partitions)).lazy.filter { $1 != $0.replicas }
+        let changes = zip(partitions, placement.plan(partitions, impaired: impaired)).lazy.filter { $1 != $0.replicas }
         return changes.prefix(movesMax).map { (id: $0.id, replicas: $1) }
     }
 
-    private func plan(_ partitions: [Present]) -> [[NodeID]] {
+    private func plan(_ partitions: [Present], impaired: Set<NodeID>) -> [[NodeID]] {
         let topics = partitions.map(\.id.topic)
         var replicas = PartitionShares(holders: partitions.map(keep), topics: topics, nodeCount: nodes.count)
         for (index, partition) in partitions.enumerated() { complete(index, to: count(for: partition), &replicas) }
-        replicas.level { _, holders, from, to in
-            isFree(to, in: holders, replacing: from)
+        let mayReceive = nodes.map { !impaired.contains($0) }
+        replicas.level { partition, holders, from, to in
+            mayReceive[to] && !partitions[partition].isStuck && isFree(to, in: holders, replacing: from)
                 && (zones[from] == zones[to] || crowd(at: to, holders) < crowd(at: from, holders))
         }
         let holders = replicas.holders
         var leaders = PartitionShares(holders: holders.map { [$0[0]] }, topics: topics, nodeCount: nodes.count)
-        leaders.level { partition, _, _, to in holders[partition].contains(to) }
+        leaders.level { partition, _, _, to in holders[partition].contains(to) && !partitions[partition].isStuck }
         return zip(holders, leaders.holders).map { holders, leader in
             var order = holders
             order.swapAt(0, order.firstIndex(of: leader[0]) ?? 0)
