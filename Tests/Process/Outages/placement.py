@@ -136,6 +136,15 @@ class Survivors:
         """Whether nodes that all reach each other hold a majority of each replica set."""
         return any(all(has_majority(replicas, clique) for replicas in data) for clique in self._cliques)
 
+    def can_fire_timer(self, data):
+        """A timer is stored on the side of a split that has most running nodes, so its other data must be there too."""
+        if not self.can_serve(data):
+            return False
+        side = set(next(clique for clique in self._cliques if all(has_majority(replicas, clique) for replicas in data)))
+        for _ in self.nodes:
+            side = side.union(*(clique for clique in self._cliques if clique & side))
+        return has_majority(self.nodes, side)
+
     def can_read_accounts(self, placement):
         """The accounts need their key, or most of its copies (docs/internals/gateway.md)."""
         key, *copies = placement.of_keys("\0gateway/accounts", *(f"\0gateway/copy/{number}/accounts" for number in range(ACCOUNT_COPIES)))

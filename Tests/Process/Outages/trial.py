@@ -69,7 +69,7 @@ class Trial:
             self._fault = self._case.choose_fault(self._placement)
             self._survivors = Survivors(self._case.shape.nodes, self._fault)
             self._requests = list(work.requests(self._placement))
-            self._promised = [request for request in self._requests if self._survivors.can_serve(request.data)]
+            self._promised = [request for request in self._requests if request.is_promised(self._survivors)]
             print(f"{self._case.shape}; {self._fault}; {len(self._promised)} of {len(self._requests)} requests must succeed")
             stack.enter_context(self._cluster.cut(self._fault.links))
             for name in self._fault.killed:

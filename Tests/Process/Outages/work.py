@@ -33,6 +33,9 @@ class Request:
     # Takes a client.
     perform: Callable
 
+    def is_promised(self, survivors):
+        return survivors.can_fire_timer(self.data) if self.kind == "delayed record" else survivors.can_serve(self.data)
+
 
 async def create_data(client):
     for name, partitions in TOPICS.items():
