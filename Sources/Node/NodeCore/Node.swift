@@ -158,7 +158,7 @@ package struct Node {
             if context.time.standing == .unavailable { rollback.tick(&context) }
             return rings.tickBootstrap(&context)
         }
-        if context.tickLinks() { partitions.wake(.all) }
+        if context.tickLinks() { reviewLinks() }
         context.tickSpace()
         context.signals.tick(nowMs: context.nowMs)
         if cachePeriod.hasEnded(context) { dropUnusedCacheEntries() }
@@ -185,6 +185,11 @@ package struct Node {
         watches.tickWatches(&context)
         settle()
         repair.tick(&context)
+    }
+
+    private mutating func reviewLinks() {
+        partitions.wake(.all)
+        timers.revisitPassedLanes(context)
     }
 
     private mutating func dropUnusedCacheEntries() {
@@ -480,7 +485,7 @@ package struct Node {
         case .distanceReport(let report): distances.record(report, of: node, nowMs: context.nowMs)
         case .spaceReport(let report): context.space.record(report, of: node, nowMs: context.nowMs)
         case .linkReport(let report):
-            if context.links.record(report.unreached, of: node, nowMs: context.nowMs) { partitions.wake(.all) }
+            if context.links.record(report.unreached, of: node, nowMs: context.nowMs) { reviewLinks() }
         case .logQuery(let query): partitions.receive(query, from: node, &context)
         case .logState(let state): partitions.receive(state, from: node, &context)
         case .batchQuery(let query): partitions.receive(query, from: node, &context)

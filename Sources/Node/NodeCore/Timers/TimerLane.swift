@@ -108,7 +108,7 @@ struct TimerLane {
     private var extraPatienceMs: UInt64 = 0
     /// The time of the oldest due timer at the last read.
     private var oldestDueMs: UInt64?
-    /// Whether it has passed over a timer whose keys are out of this node's reach. Such a timer would fail every round that it is in.
+    /// Whether it has passed over a timer whose keys neither it nor a peer reaches. Such a timer would fail every round that it is in.
     private(set) var hasPassedTimers = false
     /// Why the last round failed.
     private(set) var failure: ErrorMessage?
@@ -242,7 +242,9 @@ struct TimerLane {
     }
 
     private static func isOutOfReach(_ key: Key, _ cell: Cell, _ context: NodeContext) -> Bool {
-        context.hasLostPeers && (DueTimer(key, cell)?.keys ?? [key]).contains { context.isOutOfReach($0) }
+        guard context.hasLostPeers else { return false }
+        let keys = DueTimer(key, cell)?.keys ?? [key]
+        return keys.contains(where: context.isOutOfReach) && context.detour(to: keys) == nil
     }
 
     private func horizonMs(_ context: NodeContext) -> UInt64 {

@@ -38,7 +38,7 @@ struct TimerMover {
         if limits.searchesStore, !TimerMutation.noTimerSearch.isOn { searchedTo = [] }
     }
 
-    /// A new connection may have brought their timers within reach.
+    /// A new connection, or news of a cut link, may have brought their timers within reach.
     mutating func revisitPassedLanes(_ context: NodeContext) {
         for prefix in exchange(&passed, with: []).sorted() { open(prefix, context) }
     }

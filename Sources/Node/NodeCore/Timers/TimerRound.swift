@@ -41,9 +41,9 @@ struct TimerRound {
     init?(_ timers: [DueTimer], of lane: Key, _ context: inout NodeContext) {
         guard let name = timers.first?.topic else { return nil }
         (self.timers, self.lane, topicName) = (timers, lane, name)
-        context.start(.read(.quorum), key: TopicRegister.key(name), for: expect(.topic))
-        context.start(.read(.quorum), key: TimerKey.restore, for: expect(.restore))
-        context.start(.read(.quorum), key: TimerKey.pause(of: name), for: expect(.pause))
+        context.readAcrossCuts(TopicRegister.key(name), for: expect(.topic))
+        context.readAcrossCuts(TimerKey.restore, for: expect(.restore))
+        context.readAcrossCuts(TimerKey.pause(of: name), for: expect(.pause))
     }
 
     var isOver: Bool { outstanding == 0 }
@@ -59,16 +59,15 @@ struct TimerRound {
         case .primary: break
         default: failure = failure ?? result.error
         }
-        switch (step, result) {
-        case (.topic, .read(let found)):
-            let topic = found?.cell.value(atMs: 0).flatMap { TopicRegister($0) }
+        switch step {
+        case .topic where result.error == nil:
+            let topic = result.storedCell?.value(atMs: 0).flatMap { TopicRegister($0) }
             phase = .readingTopic(topic)
             if topic == nil { failure = ErrorMessage(code: .unknownTopic, detail: "the topic does not exist") }
-        case (.pause, .read(let found?)), (.restore, .read(let found?)):
-            if case .value(let bytes) = found.cell.content { pauses.append(TimerPause(bytes)) }
-        case (.primary(let index), .read(let found)):
-            primaries[index] = PartitionConfiguration(in: found?.cell)?.primary
-        case (.move(let index), _):
+        case .pause, .restore:
+            if case .value(let bytes)? = result.storedCell?.content { pauses.append(TimerPause(bytes)) }
+        case .primary(let index): primaries[index] = PartitionConfiguration(in: result.storedCell)?.primary
+        case .move(let index):
             guard case .transacted(let outcome)? = result.response else { break }
             if outcome.failures.isEmpty { counters.add(moves[index].counts) }
             // A replaced record is no sign of another mover, so it does not end a takeover.
@@ -101,7 +100,8 @@ struct TimerRound {
         phase = .readingPrimaries(topic, spread: spread)
         guard context.mayBePartlyDown, context.links.hasCuts(at: context.identity.id) else { return }
         for index in Set(timers.map { $0.partition(in: topic.configuration, spread: spread) }).sorted() {
-            context.readConfiguration(of: PartitionID(topic: topic.id, index: index), for: expect(.primary(index)))
+            let key = PartitionConfiguration.key(PartitionID(topic: topic.id, index: index))
+            context.readAcrossCuts(key, for: expect(.primary(index)))
         }
     }
 

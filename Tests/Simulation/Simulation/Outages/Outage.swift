@@ -41,9 +41,19 @@ struct Outage {
 
     /// Whether a majority of each of these sets of replicas all reach each other.
     func spares(_ replicaSets: [[NodeID]]) -> Bool {
-        cliques.contains { bits in
-            replicaSets.allSatisfy { set in 2 * set.count { bits & 1 << $0.index != 0 } > set.count }
+        cliques.contains { bits in replicaSets.allSatisfy { Self.isMajority(bits, of: $0) } }
+    }
+
+    /// Whether one node reaches a majority of each of these sets, and all of `nodes` that run.
+    func hasMediator(of replicaSets: [[NodeID]], and nodes: [NodeID]) -> Bool {
+        neighbours.contains { bits in
+            replicaSets.allSatisfy { Self.isMajority(bits, of: $0) }
+                && nodes.allSatisfy { stopped.contains($0.index) || bits & 1 << $0.index != 0 }
         }
+    }
+
+    private static func isMajority(_ bits: Int, of set: [NodeID]) -> Bool {
+        2 * set.count { bits & 1 << $0.index != 0 } > set.count
     }
 
     /// Whether gossip, which any node passes on, gets from one node to another.

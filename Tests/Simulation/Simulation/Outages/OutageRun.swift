@@ -91,11 +91,14 @@ final class OutageRun {
                 let timer = TimerID(topic: topic.name, dueMs: cluster.wallMs, nonce: dice.number())
                 let key = timer.key(dueMs: cluster.wallMs)
                 let keys = [
-                    key, TimerKey.pause(of: topic.name), TopicRegister.key(topic.name), PartitionConfiguration.key(id),
+                    TimerKey.pause(of: topic.name), TopicRegister.key(topic.name), PartitionConfiguration.key(id),
                     Self.barrier(of: id),
                 ]
+                let data = keys.map { ring.replicas(of: $0.token) } + [partition.replicas]
+                let all = data + [ring.replicas(of: key.token)]
                 let record = Record(key: nil, value: [1], timestampMs: cluster.wallMs)
-                guard outage.spares(keys.map { ring.replicas(of: $0.token) } + [partition.replicas]),
+                // A third node can store a timer on two replicas that are cut off from each other.
+                guard outage.spares(all) || outage.spares(data) && outage.hasMediator(of: all, and: partition.replicas),
                     let value = try? WaitingRecord(record, partition: partition.index, hasPointer: false).encoded()
                 else { continue }
                 let message = Message.transact(Transact(writes: [.init(key: key, kind: .put, value: value)]))
