@@ -41,6 +41,13 @@ class Scene:
         flags = ["--pool", self.pool, "--concurrency", "1", "--without-mingle", "--without-gossip", *flags]
         return self.site.start_worker(*flags, **self.settings | settings)
 
+    def worker_behind(self, link, *flags, **settings):
+        """On RabbitMQ, a worker with gevent may never consume again if an outage interrupts its first connection for commands."""
+        worker = self.worker(*flags, url=link.url, **settings)
+        if (self.site.name, self.pool) == ("rabbitmq", "gevent"):
+            kit.eventually(lambda: "pidbox: Connected" in worker.log.read_text())
+        return worker
+
     def occupy(self, worker, reserved=3, **routing):
         """Lets the worker run a task until the returned function is called, and reserve others."""
         self.gate = self.site.file()
@@ -67,7 +74,7 @@ class Scene:
 
 def starts_of_tasks_reserved_in_an_outage(scene):
     link = brokers.Link(scene.site)
-    finish = scene.occupy(scene.worker(url=link.url))
+    finish = scene.occupy(scene.worker_behind(link))
     link.kill()
     other = scene.worker("--concurrency", "2", *(["--pool", "prefork"] if scene.pool == "solo" else []))
     kit.eventually(lambda: len(scene.path.read_text().split()) == 3)
@@ -85,7 +92,7 @@ def tasks_done_after_a_restart_of_the_gateway(scene):
     jobs.wait.apply_async([str(gate)], **quiet)
     for number in range(12):
         jobs.record.apply_async([number, str(scene.path)], **quiet)
-    worker = scene.worker(url=link.url, result_backend=None)
+    worker = scene.worker_behind(link, result_backend=None)
     kit.eventually(gate.read_text)
     link.kill()
     gate.with_suffix(".go").touch()
@@ -97,7 +104,7 @@ def tasks_done_after_a_restart_of_the_gateway(scene):
 
 def starts_of_a_task_revoked_in_an_outage(scene):
     link = brokers.Link(scene.site)
-    scene.worker(url=link.url).wait_until_ready()
+    scene.worker_behind(link).wait_until_ready()
     jobs.echo.delay(1).get(WAIT)
     link.kill()
     time.sleep(RESTART_SECONDS)
@@ -174,7 +181,7 @@ def starts_of_a_task_that_blocks_its_process(scene):
 
 def exit_code_in_an_outage(scene):
     link = brokers.Link(scene.site)
-    worker = scene.worker("--events", url=link.url).wait_until_ready()
+    worker = scene.worker_behind(link, "--events").wait_until_ready()
     jobs.echo.delay(1).get(WAIT)
     link.kill()
     with pytest.raises(OperationalError):
