@@ -156,7 +156,7 @@ def main():
             for window in WINDOWS:
                 found = check(url, name, window, arguments)
                 failures += found
-                print(f"{name} page, {window} window: {'FAILED' if found else 'ok'}")
+                print(f"{name} page, {window} window: {'FAILED' if found else 'ok'}", flush=True)
     except BrowserError as error:
         print(f"browser: {error}", file=sys.stderr)
         return 2

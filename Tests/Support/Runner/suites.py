@@ -26,7 +26,8 @@ TIERS = {
 }
 # These fail for lack of CPU time beside other suites. Outages assert a short pause, or that no follower falls behind. A part of the
 # sweep keeps two cores busy by itself, and its own reads must succeed. Compressing the Debian package takes both cores too.
-ALONE = ("Outages/", "RetrySweep/whole", "PackageTests")
+# The dashboards are drawn in software, while the simulators run at sixty times their speed.
+ALONE = ("Outages/", "RetrySweep/whole", "PackageTests", "DashboardTests")
 
 
 def tier_of(name):
