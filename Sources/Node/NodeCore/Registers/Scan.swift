@@ -56,28 +56,12 @@ extension RegisterCoordinator {
         scanMerge.isMerged = true
         // Judged by the replicas' clocks too: what one of them has passed, nobody is shown any more.
         operation.stampMs = max(operation.stampMs, operation.answeredMs)
-        let isDescending = request.isDescending
-        func precedes(_ a: Key, _ b: Key) -> Bool { isDescending ? b < a : a < b }
-        // A member with more keys behind its page says nothing about them: the merged page ends where the shortest of
-        // those pages does.
-        var horizon: Key?
-        for case .some(let page) in scanMerge.pages where page.hasMore {
-            if let last = page.items.last?.key, horizon.map({ precedes(last, $0) }) ?? true { horizon = last }
-        }
-        var cursors = Array(repeating: 0, count: scanMerge.pages.count)
+        var walk = PageWalk(scanMerge.pages, isDescending: request.isDescending)
         var toRead: [(Key, Int, Consistency)] = []
         var last: Key?
         var isCut = false
         var bytes = progress.bytes
-        while true {
-            var next: Key?
-            for (index, page) in scanMerge.pages.enumerated() {
-                guard let page, cursors[index] < page.items.count else { continue }
-                let key = page.items[cursors[index]].key
-                if next.map({ precedes(key, $0) }) ?? true { next = key }
-            }
-            guard let key = next else { break }
-            if let horizon, precedes(horizon, key) { break }
+        while let (key, listing) = walk.next {
             // Pages of many members together may be more than a frame takes.
             if scanMerge.items.count >= progress.room || bytes >= WireLimits.scanBytesMax {
                 isCut = true
@@ -88,14 +72,9 @@ extension RegisterCoordinator {
             var holders: UInt64 = 0
             // The holders that list the cell as a tombstone. For an expired value see `RegisterReplica.listedCell`.
             var deleters: UInt64 = 0
-            for (index, page) in scanMerge.pages.enumerated() {
-                guard let page else { continue }
-                var copy: AcceptedCell?
-                if cursors[index] < page.items.count, page.items[cursors[index]].key == key {
-                    copy = page.items[cursors[index]].accepted
-                    cursors[index] += 1
-                }
-                guard let copy, let place = set.nodes.firstIndex(of: operation.replicas[index]) else { continue }
+            for index in scanMerge.pages.indices where listing & 1 << index != 0 {
+                let copy = walk.takeCopy(from: index)
+                guard let place = set.nodes.firstIndex(of: operation.replicas[index]) else { continue }
                 if copy.ballot > newest?.ballot ?? .zero {
                     newest = copy
                     (holders, deleters) = (0, 0)
@@ -127,7 +106,7 @@ extension RegisterCoordinator {
                 scanMerge.items.append((key, nil))
             }
         }
-        if isCut || horizon != nil { scanMerge.resumeAfter = (last ?? horizon)?.bytes }
+        if isCut || walk.horizon != nil { scanMerge.resumeAfter = (last ?? walk.horizon)?.bytes }
         scanMerge.unsettled = toRead.count
         operation.scanMerge = scanMerge
         let round = operation.round
