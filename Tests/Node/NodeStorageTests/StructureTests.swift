@@ -53,15 +53,15 @@ import Wire
         let sorted = expected.keys.sorted { Array($0.utf8).lexicographicallyPrecedes(Array($1.utf8)) }
         var cursor = table.cursor()
         var found: [String] = []
-        while let entry = cursor.current {
-            found.append(entry.key.description)
+        while let key = cursor.key {
+            found.append(key.description)
             cursor.advance()
         }
         #expect(found == sorted)
         let lower = sorted[sorted.count / 2]
-        #expect(table.cursor(from: Array(lower.utf8)).current?.key.description == lower)
-        #expect(table.cursor(from: Array(lower.utf8) + [0]).current?.key.description == sorted[sorted.count / 2 + 1])
-        #expect(table.cursor(from: [255]).current == nil)
+        #expect(table.cursor(from: Array(lower.utf8)).key?.description == lower)
+        #expect(table.cursor(from: Array(lower.utf8) + [0]).key?.description == sorted[sorted.count / 2 + 1])
+        #expect(table.cursor(from: [255]).key == nil)
     }
 
     @Test func aMemtableCountsWhatItHolds() {

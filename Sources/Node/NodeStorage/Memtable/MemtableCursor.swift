@@ -4,8 +4,8 @@ import Wire
 protocol MemtableWalk {
     /// Whether a key comes before another in this order.
     func precedes(_ a: Key, _ b: Key) -> Bool
-    /// The register it stands at; nil at the end.
-    var current: Memtable.Entry? { get }
+    /// The state of the register it stands at; nil at the end.
+    var state: RegisterState? { get }
     /// The key it stands at; nil at the end.
     var key: Key? { get }
     /// Goes to the next register.
@@ -54,7 +54,7 @@ struct MemtableCursor: MemtableWalk {
         isDescending ? KeyOrder.precedes(b.bytes, a.bytes) : KeyOrder.precedes(a.bytes, b.bytes)
     }
 
-    var current: Memtable.Entry? { number.map { entries[$0] } }
+    var state: RegisterState? { number.map(entries.state) }
 
     var key: Key? { number.map(entries.key) }
 

@@ -34,13 +34,13 @@ struct MergedRegisters<Walk: MemtableWalk> {
             rows.removeFirst()
             return Memtable.Entry(key: row.key, state: try row.state.get())
         }
-        guard let source, let least, let entry = memtables[source].current else { return nil }
+        guard let source, let least, let state = memtables[source].state else { return nil }
         if rows.first?.key == least { rows.removeFirst() }
         for index in heads.indices where index == source || heads[index] == least {
             memtables[index].advance()
             heads[index] = memtables[index].key
         }
-        return entry
+        return Memtable.Entry(key: least, state: state)
     }
 
     /// Moves past the next dead registers as long as one memtable alone has them, without decoding them. Returns their number.

@@ -66,7 +66,7 @@ struct TokenCursor: MemtableWalk {
         a.token == b.token ? KeyOrder.precedes(a.bytes, b.bytes) : TokenOrder.place(a.token) < TokenOrder.place(b.token)
     }
 
-    var current: Memtable.Entry? { number.map { entries[$0] } }
+    var state: RegisterState? { number.map(entries.state) }
 
     var key: Key? { number.map(entries.key) }
 
