@@ -248,6 +248,8 @@ DIFFERENCES = {
     **{("rabbitmq", starts_of_a_task_revoked_in_an_outage, pool, acks): [1] for pool in POOLS for acks in ("early", "late")},
     **{(release, starts_of_a_task_that_blocks_its_process, "gevent", "late"): [2] for release in RELEASES},
     **{("0.6.0", tasks_done_after_a_restart_of_the_gateway, "solo", acks): [0, 12] for acks in ("early", "late")},
+    # One thread reads the commands and another the tasks, and either can reconnect first.
+    ("0.5.0", starts_of_a_task_revoked_in_an_outage, "prefork", "early"): [0, 1],
     ("0.6.0", starts_of_a_task_revoked_in_an_outage, "prefork", "early"): [1],
     ("0.6.0", starts_of_a_running_task_when_another_queue_is_purged, "prefork", "late"): [(2, True)],
     ("0.6.0", exit_codes_of_senders_during_a_restart, "prefork", "early"): [[1, 1]],
