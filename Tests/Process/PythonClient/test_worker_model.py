@@ -182,6 +182,19 @@ def test_the_jobs_of_one_crash_run_side_by_side(scene):
     scene.await_counts(in_flight=5, settled=1)
 
 
+@pytest.mark.parametrize("scene", [("command", "shared")], ids="-".join, indirect=True)
+@pytest.mark.parametrize("size", [2, 65_537, 1_000_000])
+def test_a_command_reads_its_whole_job_after_the_death_of_its_worker(size, scene):
+    """The reader leaves the command's process group, which is stopped with the worker."""
+    scene.create("x" * (size - 2), key="one")
+    command = """setsid --fork --wait sh -c 'kill -KILL $1; wc -c > "$0"' "$0" $PPID"""
+    count = scene.folder / "count"
+    worker = [kit.BINARY, "queue", "work", scene.queue, "--seeds", scene.cluster.seeds, "--", "sh", "-c", command, count]
+    scene.workers.append(kit.Process(worker, scene.folder / "log"))
+    eventually(lambda: count.exists() and count.read_text())
+    assert int(count.read_text()) == size
+
+
 def test_a_deadly_job_spares_its_batch(scene):
     scene.create("die", "hold1", "hold2", ack_wait=2, max_attempts=4)
     for _ in range(2):

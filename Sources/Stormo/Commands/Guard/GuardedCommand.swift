@@ -15,6 +15,8 @@ import WireTransport
 final class GuardedCommand: Sendable {
     /// Serializes starts. A pipe is inheritable for a moment, and a guard whose pipe leaked would not notice the end of this process.
     private static let starting = Mutex(())
+    /// Linux's `F_SETPIPE_SZ`, which Swift does not import. The call returns the pipe's new capacity in bytes.
+    private static let setPipeSize: Int32 = 1_031
 
     private let group: pid_t
     /// The pipe to the guard; nil once the command has ended, when its group's number may belong to another process.
@@ -132,13 +134,17 @@ final class GuardedCommand: Sendable {
 
     // MARK: The start
 
-    /// Writes `input` in the background and closes the pipe. A command need not read its input.
+    /// Writes `input` and closes the pipe. A command need not read its input.
+    ///
+    /// The death of this process would look like the end of the input, so the pipe gets all of it before the command starts.
+    /// Only if the system refuses a pipe of that size is it written in the background.
     private static func feed(_ input: [UInt8], to pipe: Int32) throws(FileError) {
-        let isStarted = DetachedThread.start {
+        let fill: @Sendable () -> Void = {
             try? Descriptor.writeAll(input, to: pipe)
             close(pipe)
         }
-        guard !isStarted else { return }
+        if fcntl(pipe, setPipeSize, Int32(clamping: input.count)) >= input.count { return fill() }
+        guard !DetachedThread.start(fill) else { return }
         close(pipe)
         throw FileError(path: "standard input", reason: "no thread left to write it with")
     }
