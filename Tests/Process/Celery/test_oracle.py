@@ -97,6 +97,9 @@ def tasks_done_after_a_restart_of_the_gateway(scene):
     link.kill()
     gate.with_suffix(".go").touch()
     time.sleep(RESTART_SECONDS)
+    if (scene.site.name, scene.pool) == ("rabbitmq", "gevent"):
+        # After a failed acknowledgement, Kombu silently tries a new connection for two seconds, on which nothing would consume.
+        kit.eventually(lambda: "Connection to broker lost" in worker.log.read_text())
     link.start()
     kit.eventually(lambda: len(set(scene.path.read_text().split())) == 12 or worker.child.poll() is not None)
     return len(set(scene.path.read_text().split()))
