@@ -32,6 +32,15 @@ SET_DEMO = """{
     };
 }"""
 
+# Runs before the page's scripts, and keeps the greatest height that the styled header has while the page connects.
+MEASURE_HEADER = """
+    window.connectingHeight = 0;
+    new MutationObserver(() => {
+        const header = document.querySelector("[data-connection=connecting] .top");
+        if (header && getComputedStyle(header).display === "flex") connectingHeight = Math.max(connectingHeight, header.offsetHeight);
+    }).observe(document, { subtree: true, childList: true, characterData: true });
+"""
+
 
 def call(method, path, body=None, token=None):
     headers = {"Content-Type": "application/json", **({"Authorization": f"Bearer {token}"} if token else {})}
@@ -82,15 +91,18 @@ def bars(selector):
 
 
 def check_first_screen():
+    page.before_each_page(MEASURE_HEADER)
     open_page()
     wanted = {"Imported": [192] * 27 + [15], "Self-consumed solar": [16] * 27 + [0], "Exported": [-4] * 27 + [0]}
     page.expect("the bars", lambda: bars("#range-chart"), wanted)
     page.expect("the pressed range", lambda: page.texts("#range-units [aria-pressed=true]"), ["4 weeks"])
-    chart = page.on("#range-chart", "getBoundingClientRect().toJSON()")
-    page.expect("the chart is in view, even below a browser's bars", lambda: chart["bottom"] <= 640, True)
-    above = f"[...document.querySelectorAll('#building-content .value')].filter((node) => node.getBoundingClientRect().bottom <= {chart['top']})"
+    chart = "document.querySelector('#range-chart').getBoundingClientRect()"
+    page.expect("the chart's pixels below the view that a browser's bars leave", lambda: max(0, page.evaluate(chart + ".bottom") - 640), 0)
+    above = f"[...document.querySelectorAll('#building-content .value')].filter((node) => node.getBoundingClientRect().bottom <= {chart}.top)"
     page.expect("the figures above the chart", lambda: page.evaluate(above + ".length"), 0)
     page.expect("the controls that are cut off", page.cut_off_controls, [])
+    page.expect("the connection", lambda: page.on("body", "dataset.connection"), "live")
+    page.expect("how far the header shrank on going live", lambda: page.evaluate("connectingHeight") - page.on(".top", "offsetHeight"), 0)
 
 
 def row(table, name):
