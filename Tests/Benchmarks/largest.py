@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs the largest cluster that Stormo allows, as real processes on this machine, and prints the seconds of each step.
 
-    Tests/Benchmarks/largest.py .build/release/stormo --nodes 64
+    .build/python/bin/python Tests/Benchmarks/largest.py .build/release/stormo --nodes 64
 
 All nodes are seeds, and found the cluster together. The script writes keys and a topic through a gateway, kills a node, and writes
 again. It then kills and restarts all processes, and exits with 1 unless it reads everything back.

@@ -245,7 +245,7 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument("--sync-ms", type=float, default=10, help="the delay in the table syncs (default: 10)")
     parser.add_argument("--slow-ms", type=float, default=30, help="the delay in the table slow-disk (default: 30)")
     parser.add_argument("--freeze-sync-ms", type=float, default=0, help="the delay in the table freeze (default: 0)")
-    parser.add_argument("--rest", type=float, default=0, help="seconds before each lone call, as in a quiet cluster")
+    parser.add_argument("--rest", type=float, default=0, help="seconds before each lone call, as in a quiet cluster; a rest under 600 adds no sync")
     parser.add_argument("--rtt-ms", type=round_trips, default=[], help="between the sites 0 and 1, 0 and 2, and 1 and 2; the client is on 0")
     parser.add_argument("--leader", type=int, choices=(0, 1, 2), default=1, help="the site of etcd's leader (default: 1)")
     parser.add_argument("--calls", type=positive, default=21, help="lone calls of which the median is taken (default: 21)")
