@@ -33,7 +33,7 @@ import os
 import pathlib
 import signal
 import statistics
-import subprocess
+import struct
 import sys
 import tempfile
 import time
@@ -247,13 +247,13 @@ def capped(node, percent):
         group.rmdir()
 
 
-def measure_size(count, options, folder, sync_library):
+def measure_size(count, options, folder, variables):
     """Yields each row with its figures."""
     hosts = options.hosts
     names = [f"h{index % hosts + 1}@{index // hosts + 1}" if hosts else f"n{index + 1}" for index in range(count)]
     with contextlib.ExitStack() as stack:
         data = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(dir=folder)))
-        cluster = stack.enter_context(Cluster(options.program, data, names, WAIT_SECONDS_MAX, LD_PRELOAD=str(sync_library)))
+        cluster = stack.enter_context(Cluster(options.program, data, names, WAIT_SECONDS_MAX, **variables))
         progress(f"{count} nodes start")
         cluster.start()
         request(cluster, "PUT", "/topics/bench", {})
@@ -286,10 +286,12 @@ def isolated_folder():
             output("umount", "--lazy", folder)
 
 
-def build_sync_library(folder, milliseconds):
-    source = f"#include <unistd.h>\nint fdatasync(int file) {{ usleep({round(milliseconds * 1000)}); return 0; }}\n"
-    subprocess.run(["cc", "-shared", "-fPIC", "-o", folder / "sync.so", "-x", "c", "-"], input=source, text=True, check=True)
-    return folder / "sync.so"
+def slow_host(folder, sync_ms):
+    """Returns the variables that delay each sync of a process."""
+    source = pathlib.Path(__file__).resolve().parents[1] / "Process/Soak/host.c"
+    output("cc", "-shared", "-fPIC", "-O1", "-o", folder / "host.so", source)
+    (folder / "host").write_bytes(struct.pack("8xf4x", sync_ms))
+    return {"LD_PRELOAD": str(folder / "host.so"), "SOAK_HOST": str(folder / "host")}
 
 
 def gain(row, first, other, is_capped):
@@ -357,9 +359,9 @@ def main():
     with isolated_folder() as folder:
         # The commands must not find the user's contexts.
         os.environ["HOME"] = str(folder)
-        sync_library = build_sync_library(folder, options.sync_ms)
+        variables = slow_host(folder, options.sync_ms)
         for count in options.nodes * options.rounds:
-            with contextlib.closing(measure_size(count, options, folder, sync_library)) as measured:
+            with contextlib.closing(measure_size(count, options, folder, variables)) as measured:
                 for row, figures in measured:
                     samples[row, count].append(figures)
     table, gains = summarize(samples, options)

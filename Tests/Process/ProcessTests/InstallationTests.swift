@@ -35,13 +35,13 @@ extension ProcessTests {
             }
             try await shell(
                 """
-                install -D -m 755 \(library) /usr/lib/clock.so; printf '\\130\\002\\000\\000' > /etc/clock
-                printf 'LD_PRELOAD=/usr/lib/clock.so\\nFAKE_CLOCK=/etc/clock\\n' >> /etc/default/stormo
+                install -D -m 755 \(library) /usr/lib/clock.so; printf '\\000\\000\\000\\000\\130\\002\\000\\000' > /etc/clock
+                printf 'LD_PRELOAD=/usr/lib/clock.so\\nSOAK_HOST=/etc/clock\\n' >> /etc/default/stormo
                 systemctl restart stormo-node
                 """)
             try await body()
             try await shell(
-                "printf '\\000\\000\\000\\000' | dd of=/etc/clock conv=notrunc status=none; sed -i '/^LD_PRELOAD=/d; /^FAKE_CLOCK=/d' /etc/default/stormo"
+                "dd if=/dev/zero of=/etc/clock bs=8 count=1 conv=notrunc status=none; sed -i '/^LD_PRELOAD=/d; /^SOAK_HOST=/d' /etc/default/stormo"
             )
         }
 

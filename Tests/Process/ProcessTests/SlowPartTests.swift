@@ -18,7 +18,7 @@ extension ProcessTests {
                 try await cluster.waitUntilReady(client)
                 _ = try await client.topic("t", creating: TopicConfiguration(partitions: 6, replicationFactor: 3))
                 try await cluster.waitUntilPartitionsAreInSync(client)
-                try await disk.delay(byMs: 100_000_000)
+                try disk.delay(byMs: 100_000_000)
                 try await eventually("n3 withdraws", cluster.running) {
                     _ = try? await client.put(Key("first"), [1])
                     return try await cluster.statistic("withdrawn", of: 2, by: client) == 1
@@ -32,7 +32,7 @@ extension ProcessTests {
                 }
                 try await cluster.expectStatus(1, "the disk of n3 has not finished a sync", "n3 has withdrawn")
 
-                try await disk.delay(byMs: 0)
+                try disk.delay(byMs: 0)
                 try await cluster.expectStatus(0, within: 60)
             }
         }

@@ -99,18 +99,18 @@ class Server(Process):
         super().__init__(name, folder, command, LD_PRELOAD=folder / "host.so", SOAK_HOST=self._host, **variables)
 
     def clock_offset(self, seconds):
-        return self._host_field(4, seconds)
+        return self._host_field(4, "i", seconds)
 
     def sync_delay(self, milliseconds):
-        return self._host_field(8, milliseconds)
+        return self._host_field(8, "f", milliseconds)
 
     def slept(self, seconds):
-        return self._host_field(12, seconds)
+        return self._host_field(12, "i", seconds)
 
     @contextlib.contextmanager
-    def _host_field(self, offset, value):
+    def _host_field(self, offset, layout, value):
         with self._host.open("r+b") as file:
-            os.pwrite(file.fileno(), struct.pack("i", value), offset)
+            os.pwrite(file.fileno(), struct.pack(layout, value), offset)
             yield
             os.pwrite(file.fileno(), bytes(4), offset)
 

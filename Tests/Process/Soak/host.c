@@ -14,9 +14,10 @@
 #include <unistd.h>
 
 struct host {
+    // With 0, the system chooses the source address.
     in_addr_t address;
     int32_t clock_offset_s;
-    int32_t sync_delay_ms;
+    float sync_delay_ms;
     int32_t slept_s;
 };
 
@@ -48,13 +49,14 @@ int gettimeofday(struct timeval *time, void *zone) {
 
 int connect(int socket, const struct sockaddr *peer, socklen_t length) {
     struct sockaddr_in source = {.sin_family = AF_INET, .sin_addr = {host->address}};
-    if (peer->sa_family == AF_INET && bind(socket, (struct sockaddr *)&source, sizeof source) != 0) return -1;
+    if (host->address && peer->sa_family == AF_INET && bind(socket, (struct sockaddr *)&source, sizeof source) != 0) return -1;
     return syscall(SYS_connect, socket, peer, length);
 }
 
 // The delay is read again during a sync, so that a hung sync ends with its fault.
 static int delayed(long call, int file) {
-    for (int waited_ms = 0; waited_ms < host->sync_delay_ms; waited_ms += 20) usleep(20000);
+    for (double waited_ms = 0, left_ms; (left_ms = host->sync_delay_ms - waited_ms) > 0; waited_ms += 20)
+        usleep(1000 * (left_ms < 20 ? left_ms : 20));
     return syscall(call, file);
 }
 
