@@ -86,7 +86,7 @@ DEBUG_TESTS = STORMO_TESTS='$(or $(ONLY),$(IN_PROCESS))'
 RELEASE_TESTS := STORMO_TESTS='$(or $(ONLY),$(sort $(TEST_TARGETS)))'
 ALL_LONG_SUITES := $(filter $(addsuffix .%,$(or $(ONLY),$(IN_PROCESS))),$(shell grep '^[A-Z]' Tests/long-suites))
 LONG_SUITES = $(if $(SUITE),,$(if $(filter debug,$(CONFIGURATION)),$(ALL_LONG_SUITES)))
-# The program that the process tests, the soak and the benchmarks run: `release`, or `shipped`.
+# The program that the process tests, the soak and the benchmarks run: `release`, or `shipped`, which is the default of `make test-all`.
 PROGRAM ?= release
 ifeq ($(filter release shipped,$(PROGRAM)),)
   $(error PROGRAM=$(PROGRAM) must be release or shipped)
@@ -243,9 +243,10 @@ debug-tests: test-packages cxx-headers $(if $(filter ProcessTests,$(ONLY)),debug
 	@$(DEBUG_TESTS) $(BUILD_DEBUG) --product stormoPackageTests
 
 # A failed step does not end the run.
+test-all: TESTED := PROGRAM=$(if $(filter file,$(origin PROGRAM)),shipped,$(PROGRAM))
 test-all: test-tools
 	@failed=(); \
-	for step in lint "test OPTIMISED=1" sim-mutants-recorded "test-processes PROGRAM=shipped" "test-upgrade PROGRAM=shipped"; do \
+	for step in lint "test OPTIMISED=1" sim-mutants-recorded "test-processes $(TESTED)" "test-upgrade $(TESTED)"; do \
 	  $(MAKE) $$step 2>&1 | tee .build/step.log; \
 	  [ "$${PIPESTATUS[0]}" = 0 ] || failed+=("make $$step" "$$(sed -n '/^What failed:/,$$s/^/  /p' .build/step.log)"); \
 	done; \
