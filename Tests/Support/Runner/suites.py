@@ -12,17 +12,20 @@ SCRIPTS = PROJECT / "Tests/Process"
 PYTHON = PROJECT / ".build/python/bin/python"
 # The first release had no packages.
 RELEASES = sorted((path.parent.name for path in SCRIPTS.glob("Released/*/clients.tar.xz")), key=lambda name: [*map(int, name.split("."))])
+ORACLE_RELEASES = ("0.5.0", "0.6.0")
 SWIFT_PREFIX = r"ProcessTests\.(?:ProcessTests/)?"
 SOAK_FAULTS = "kill kill-gateway kill-most kill-workers sick-topic pause cut full-disk slow-disk wrong-clock clock-leap replace"
 
 # A suite is `usual` unless its name begins with one of these. CI runs the usual ones.
 TIERS = {
     "slow": (
-        "BigHostInstallationTests", "InstallationTests", "InventoryTests", "SwiftPackageTests", "SiteLoss", "CeleryOracle",
+        "BigHostInstallationTests", "InstallationTests", "InventoryTests", "SwiftPackageTests", "SiteLoss", "CeleryOracle/stormo/",
         "RetrySweep/whole", "WorkerModel/whole", "Soak/zones", "Outages/whole",
         *(f"ReleasedClients/{release}/" for release in RELEASES[:-1]),
     ),
     "upgrade": ("Upgrade",),
+    # These record how other programs behave, so only a changed scenario needs them.
+    "reference": ("CeleryOracle/rabbitmq/", *(f"CeleryOracle/{release}" for release in ORACLE_RELEASES)),
 }
 # These fail for lack of CPU time beside other suites. Outages assert a short pause, or that no follower falls behind. A part of the
 # sweep keeps two cores busy by itself, and its own reads must succeed. Compressing the Debian package takes both cores too.
@@ -96,7 +99,7 @@ def script_suites(program, earlier_program):
             for broker in ("stormo", "rabbitmq")
             for pool in ("prefork", "threads", "gevent", "solo")
         ),
-        *(isolated(f"CeleryOracle/{release}", "Celery", "test_oracle.py", "-k", f"[{release}-") for release in ("0.5.0", "0.6.0")),
+        *(isolated(f"CeleryOracle/{release}", "Celery", "test_oracle.py", "-k", f"[{release}-") for release in ORACLE_RELEASES),
         isolated("SQS/json", "SQS", "json"),
         isolated("SQS/query", "SQS", "query", "test_actions.py"),
         isolated("Outages/sample", "Outages", "-k", outages),
