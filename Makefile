@@ -130,7 +130,7 @@ help:
 	@echo "make test-long  test mutants, and real clusters, faults and pages with the release build; STORMO_LONG=1 adds many more rounds"
 	@echo "make test-slow  the slowest of such tests, which test-long leaves out; make test-processes runs both"
 	@echo "make test-processes TIERS=reference  run Celery's scenarios on RabbitMQ and with released packages, after a scenario has changed"
-	@echo "make test-all  run the linters, the tests, and the rolling upgrade from the last release; list all failures at the end"
+	@echo "make test-all  run the linters, the tests, the fuzzers briefly, and the rolling upgrade from the last release; list all failures at the end"
 	@echo "make stress SUITES=NAME  repeat process suites TIMES times beside a CPU load"
 	@echo "make soak    run all features together under random faults; ARGS='--seed 1 --seconds 600'"
 	@echo "make test-tools  install the browser, servers and HTTP clients that test-long uses"
@@ -247,7 +247,7 @@ debug-tests: test-packages cxx-headers $(if $(filter ProcessTests,$(ONLY)),debug
 test-all: TESTED := PROGRAM=$(if $(filter file,$(origin PROGRAM)),shipped,$(PROGRAM))
 test-all: test-tools
 	@failed=(); \
-	for step in lint "test OPTIMISED=1" sim-mutants-recorded "test-processes $(TESTED)" "test-upgrade $(TESTED)"; do \
+	for step in lint "test OPTIMISED=1" sim-mutants-recorded "fuzz FUZZ_SECONDS=5" "test-processes $(TESTED)" "test-upgrade $(TESTED)"; do \
 	  $(MAKE) $$step 2>&1 | tee .build/step.log; \
 	  [ "$${PIPESTATUS[0]}" = 0 ] || failed+=("make $$step" "$$(sed -n '/^What failed:/,$$s/^/  /p' .build/step.log)"); \
 	done; \
