@@ -4,7 +4,7 @@ import PackageDescription
 let package = Package(
     name: "examples",
     dependencies: [
-        .package(url: "https://example.org/stormo.git", revision: "cd83ecf4b0667ae1830f3ebc5b015ec8e89f0c71")
+        .package(url: "https://example.org/stormo.git", revision: "1a81084d12b39b5d4f81fabfa0a69fcc18e92d42")
     ],
     targets: [
         .executableTarget(
