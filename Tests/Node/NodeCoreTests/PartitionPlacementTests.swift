@@ -63,16 +63,17 @@ import Wire
             let replicas = PartitionPlacement.initialReplicas(turn: random.next(), factor: 3, over: all)
             return PartitionPlacement.Present(
                 id: PartitionID(topic: TopicID(UInt64(number)), index: 0), replicas: replicas, factor: 3,
-                isStuck: number.isMultiple(of: 10))
+                primary: number.isMultiple(of: 10) ? NodeID(99) : replicas[0])
         }
         let before = counts(present.flatMap(\.replicas))
         let emptiest = all.map(\.node).min { before[$0] ?? 0 < before[$1] ?? 0 } ?? .none
         func changes() -> [(id: PartitionID, replicas: [NodeID])] {
-            PartitionPlacement.changes(of: present, over: all, impaired: [emptiest], movesMax: .max)
+            PartitionPlacement.plan(for: present, over: all, isDead: { $0 == NodeID(99) }, hasCuts: { $0 == emptiest })
+                .changes
         }
         for change in changes() {
             let index = Int(change.id.topic.rawValue) - 1
-            #expect(!present[index].isStuck)
+            #expect(present[index].primary != NodeID(99))
             #expect(!change.replicas.contains(emptiest) || present[index].replicas.contains(emptiest))
             present[index].replicas = change.replicas
         }
@@ -80,9 +81,11 @@ import Wire
     }
 
     @Test func `an impaired node keeps no other from getting its part`() {
-        let changes = PartitionPlacement.changes(
-            of: partitions(16, on: [1, 2, 3]), over: places([1, 2, 3, 4, 5]), impaired: [NodeID(5)], movesMax: .max)
-        let replicas = counts(changes.flatMap(\.replicas))
+        let plan = PartitionPlacement.plan(
+            for: partitions(16, on: [1, 2, 3]), over: places([1, 2, 3, 4, 5]), isDead: { $0 == NodeID(5) },
+            hasCuts: { _ in false })
+        let replicas = counts(plan.changes.flatMap(\.replicas))
+        #expect(plan.impaired == [NodeID(5)])
         #expect(replicas[NodeID(4)] == 12 && replicas[NodeID(5)] == nil)
     }
 

@@ -138,6 +138,30 @@ import Wire
         #expect(members.map(\.name) == ["n1", "n3"] && members.map(\.zone) == ["z1", "z3"])
     }
 
+    @Test func `moves that the nodes hold back are not awaited`() throws {
+        let partitions = (0..<UInt32(4)).map { index in
+            PartitionInfo(index: index, epoch: 1, primary: NodeID(1), replicas: [NodeID(1)], inSync: [], extent: nil)
+        }
+        let topic = TopicInfo(
+            name: "t", id: TopicID(1), configuration: TopicConfiguration(partitions: 4, replicationFactor: 1),
+            partitions: partitions)
+        func outlook(_ state: ClusterState, _ reports: [NodeReport] = []) throws -> (moves: Int, notes: [String]) {
+            let layout = try #require(state.ring).layout
+            let impairments = PartitionMoves.Impairments(in: state, reports: reports)
+            return (PartitionMoves.left([topic], in: layout, despite: impairments).count, impairments.notes(in: layout))
+        }
+        let healthy = try outlook(cluster([1, 2]), [statistics(1, ["links_cut": 0]), silence(2)])
+        #expect(healthy.moves == 2 && healthy.notes.isEmpty)
+        let dead = try outlook(cluster([1, 2], dead: [2]))
+        #expect(dead.moves == 0)
+        #expect(dead.notes == ["n2 is dead, and gets its share of the partitions once that has ended"])
+        let cut = try outlook(cluster([1, 2]), [statistics(2, ["links_cut": 1])])
+        #expect(cut.moves == 0)
+        #expect(cut.notes == ["n2 has a cut link, and gets its share of the partitions once that has ended"])
+        #expect(try outlook(cluster([1, 2], dead: [1])).moves == 0, "a dead primary moves nothing")
+        #expect(try outlook(cluster([2, 3], dead: [3])).moves == 4, "a removed node's replicas are still awaited")
+    }
+
     @Test func `a plan says what moves, about`() throws {
         // Two nodes with one and a half copies of everything: one copy is 2,000 keys and 2 MiB.
         let stored: [String: UInt64] = ["storage_keys": 2_000, "storage_key_bytes": 2 << 20]

@@ -118,7 +118,7 @@ extension TopicAdmin {
         let present = found.map { entry in
             PartitionPlacement.Present(
                 id: entry.id, replicas: entry.configuration.wanted, factor: balancer.factors[entry.id.topic] ?? 1,
-                isStuck: context.isDead(entry.configuration.primary))
+                primary: entry.configuration.primary)
         }
         let moving = found.filter { !$0.configuration.target.isEmpty }
         // Their primaries may not have heard of it: the news was lost, or there was another primary then.
@@ -128,10 +128,9 @@ extension TopicAdmin {
         // A replica that restarted knows only of partitions that it has records of.
         let leaderless = found.filter { $0.configuration.epoch == 0 || context.cannotLead($0.configuration.primary) }
         for entry in leaderless { context.post(.callForPrimary(entry.id, entry.configuration)) }
-        let places = places(context)
-        let impaired = Set(places.map(\.node).filter { context.isDead($0) || context.links.hasCuts(at: $0) })
-        let wanted = PartitionPlacement.changes(of: present, over: places, impaired: impaired, movesMax: .max)
-        let changes = Dictionary(wanted) { first, _ in first }
+        let plan = PartitionPlacement.plan(
+            for: present, over: places(context), isDead: context.isDead, hasCuts: context.links.hasCuts)
+        let changes = Dictionary(plan.changes) { first, _ in first }
         let planned = found.compactMap { entry in
             changes[entry.id].map { MoveQueue.Move(partition: entry, replicas: $0) }
         }
@@ -141,7 +140,7 @@ extension TopicAdmin {
             waiting: planned.filter { !$0.partition.configuration.isMoving(context) },
             running: moving.filter { $0.configuration.isMoving(context) }.map(\.id), nowMs: context.nowMs)
         balancer.plannedEpoch = context.epoch
-        let isSettled = planned.isEmpty && moving.isEmpty && leaderless.isEmpty && impaired.isEmpty
+        let isSettled = planned.isEmpty && moving.isEmpty && leaderless.isEmpty && plan.impaired.isEmpty
         balancer.looksToSkip = isSettled ? min(found.count / WireLimits.scanItemsMax, PartitionBalancer.skipsMax) : 0
         advanceMoves(&context)
         if hasWaitingMoves { balancer.nextMs = context.nowMs + limits.balanceIntervalMs }

@@ -15,23 +15,55 @@ enum PartitionMoves {
         let bytes: UInt64?
     }
 
+    /// The nodes that are dead or have a cut link; none by default.
+    struct Impairments: Sendable {
+        private var dead: [NodeID] = []
+        private var cut: [NodeID] = []
+
+        init() {}
+
+        /// A node without a report counts as having no cut link.
+        init(in cluster: ClusterState, reports: [NodeReport]) {
+            dead = cluster.members.filter { $0.state == .dead || $0.state == .left }.map(\.identity.id)
+            cut = reports.filter { ((try? $0.statistics.get())?[Statistic.linksCut] ?? 0) > 0 }.map(\.member.id)
+        }
+
+        fileprivate func plan(for present: [PartitionPlacement.Present], in layout: RingLayout)
+            -> PartitionPlacement.Plan
+        {
+            PartitionPlacement.plan(
+                for: present, over: PartitionPlacement.places(of: layout), isDead: { dead.contains($0) },
+                hasCuts: { cut.contains($0) })
+        }
+
+        /// One line for each member of `layout` that levelling passes over.
+        func notes(in layout: RingLayout) -> [String] {
+            let labels = NodeLabels(layout.members)
+            return plan(for: [], in: layout).impaired.map { node in
+                let reason = dead.contains(node) ? "is dead" : "has a cut link"
+                return "\(labels[node]) \(reason), and gets its share of the partitions once that has ended"
+            }
+        }
+    }
+
     /// The partitions that have to move for their replicas to be where they should be in `layout`.
-    static func left(_ topics: [TopicInfo], in layout: RingLayout) -> [Move] {
+    static func left(_ topics: [TopicInfo], in layout: RingLayout, despite impairments: Impairments = Impairments())
+        -> [Move]
+    {
         let present = topics.flatMap { topic in
             topic.partitions.map { partition in
                 PartitionPlacement.Present(
                     id: PartitionID(topic: topic.id, index: partition.index), replicas: partition.replicas,
-                    factor: Int(topic.configuration.replicationFactor))
+                    factor: Int(topic.configuration.replicationFactor), primary: partition.primary)
             }
         }.sorted { $0.id < $1.id }
-        let places = PartitionPlacement.places(of: layout)
         let replicas = Dictionary(present.map { ($0.id, Set($0.replicas)) }) { first, _ in first }
         let bytes = Dictionary(
             topics.flatMap { topic in
                 topic.partitions.map { (PartitionID(topic: topic.id, index: $0.index), $0.extent?.bytes) }
             }
         ) { first, _ in first }
-        return PartitionPlacement.changes(of: present, over: places, movesMax: .max).compactMap { change in
+        return impairments.plan(for: present, in: layout).changes.compactMap { change in
             let now = replicas[change.id] ?? []
             // Which of the replicas comes first moves nothing.
             guard Set(change.replicas) != now else { return nil }

@@ -128,7 +128,9 @@ struct RingCommand: AsyncParsableCommand {
                 }
                 // Without their answers the change is the same; the report only says less about it.
                 if let cluster = client.cluster, let topics = try? await client.topics() {
-                    report.add(PartitionMoves.left(topics, in: PartitionMoves.layout(after: plan, in: cluster)))
+                    let layout = PartitionMoves.layout(after: plan, in: cluster)
+                    let impairments = PartitionMoves.Impairments(in: cluster, reports: statistics)
+                    report.add(PartitionMoves.left(topics, in: layout, despite: impairments))
                 }
                 if case .table = output {
                     if !isAbort || dryRun { for line in report.lines { Console.line(line) } }
@@ -141,9 +143,12 @@ struct RingCommand: AsyncParsableCommand {
                 report.epoch = ring.epoch.rawValue
                 guard outcome == .done else { return report }
                 if case .table = output { Console.line("done: ring \(ring.epoch) is in force") }
-                try await RingWait(client: client, plan: plan).runPartitions()
+                let notes = try await RingWait(client: client, plan: plan).runPartitions()
                 report.partitionsToMove = 0
-                if case .table = output { Console.line("done: the partitions of topics are where they should be") }
+                if case .table = output {
+                    for line in notes { Console.line(line) }
+                    Console.line("done: the partitions of topics are where they should be")
+                }
                 return report
             }
             if output != .table { format.print(report, lines: []) }

@@ -39,16 +39,19 @@ struct RingWait: Sendable {
     }
 
     /// Returns when the partitions of topics are where they should be in the ring that is in force now, with all their records.
-    func runPartitions() async throws {
+    ///
+    /// - Returns: a line for each node that may not have its share yet.
+    func runPartitions() async throws -> [String] {
         var display = LiveLine()
         defer { display.clear() }
         while true {
             // Nodes that are going away may leave a question unanswered: the next one is answered by others.
-            if let topics = try? await client.topics(), let ring = client.cluster?.ring {
-                let left = PartitionMoves.left(topics, in: ring.layout).count
-                let trailing = TrailingNodes(left == 0 ? await client.statisticsOfNodes() : [])
-                let behind = client.cluster.map { PartitionMoves.behind(topics, in: $0, trailing: trailing) } ?? 0
-                if left == 0, behind == 0 { return }
+            if let topics = try? await client.topics(), let cluster = client.cluster, let ring = cluster.ring {
+                let reports = await client.statisticsOfNodes()
+                let impairments = PartitionMoves.Impairments(in: cluster, reports: reports)
+                let left = PartitionMoves.left(topics, in: ring.layout, despite: impairments).count
+                let behind = PartitionMoves.behind(topics, in: cluster, trailing: TrailingNodes(reports))
+                if left == 0, behind == 0 { return impairments.notes(in: ring.layout) }
                 display.show(left > 0 ? PartitionMoves.text(left) : "\(behind) copies of partitions catch up")
             }
             try await Task.sleep(for: .milliseconds(Self.pollMs))

@@ -10,6 +10,9 @@ extension Statistic {
     package static let handshakesDisplaced = Statistic(
         "handshakes_displaced_total", "Of these, those that made room for others.")
     package static let peersConnected = Statistic("peers_connected", "Nodes that this one can send to.")
+    package static let linksCut = Statistic(
+        "links_cut",
+        "Living nodes to which this one's link is down. While there are any, levelling gives it no replica.")
     package static let membersAlive = Statistic(
         "members_alive", "Living members: nodes, gateways and agents that gossip.")
     package static let wireBytesIn = Statistic("wire_bytes_in_total", "Bytes received.")
@@ -19,6 +22,6 @@ extension Statistic {
 
     static let ofNetwork = [
         connectionsIn, connectionsMax, connectionsAccepted, connectionsRefused, handshakesFailed, handshakesDisplaced,
-        peersConnected, membersAlive, wireBytesIn, wireBytesOut, wireFramesIn, wireFramesOut,
+        peersConnected, linksCut, membersAlive, wireBytesIn, wireBytesOut, wireFramesIn, wireFramesOut,
     ]
 }

@@ -9,15 +9,23 @@ package struct PartitionPlacement {
         package var replicas: [NodeID]
         /// How many there should be, as far as there are hosts.
         package var factor: Int
-        /// Whether it cannot move at present. It then takes no part in levelling.
-        package var isStuck: Bool
+        /// The node that carries out its moves.
+        package var primary: NodeID
 
-        package init(id: PartitionID, replicas: [NodeID], factor: Int, isStuck: Bool = false) {
+        package init(id: PartitionID, replicas: [NodeID], factor: Int, primary: NodeID = .none) {
             self.id = id
             self.replicas = replicas
             self.factor = factor
-            self.isStuck = isStuck
+            self.primary = primary
         }
+    }
+
+    /// The moves that the nodes make in the cluster's present state.
+    package struct Plan: Sendable {
+        /// The replicas that partitions should have, for those where it is another list than now.
+        package var changes: [(id: PartitionID, replicas: [NodeID])] = []
+        /// The nodes to which levelling gives no replica.
+        package var impaired: [NodeID] = []
     }
 
     /// A node that may have replicas.
@@ -80,32 +88,42 @@ package struct PartitionPlacement {
         return chosen.map(\.node)
     }
 
-    /// The replicas that partitions should have, for those where it is another list than now: at most `movesMax` of them, so
-    /// that not everything moves at once.
+    /// Returns the plan that the balancer carries out, and that `stormo ring` waits for.
     ///
-    /// Levelling gives no replica to an `impaired` node. A chain of moves that is made only in part would be planned again for ever, and a
-    /// replica behind a cut link could cost a partition its majority.
-    package static func changes(
-        of partitions: [Present], over places: [Place], impaired: Set<NodeID> = [], movesMax: Int
-    ) -> [(id: PartitionID, replicas: [NodeID])] {
-        guard !places.isEmpty else { return [] }
+    /// Levelling leaves a partition alone whose primary is dead, and gives no replica to a node that is dead or has a cut link. A chain of
+    /// moves that is made only in part would be planned again for ever, and a replica across a cut link could cost a partition its majority.
+    package static func plan(
+        for partitions: [Present], over places: [Place], isDead: (NodeID) -> Bool, hasCuts: (NodeID) -> Bool
+    ) -> Plan {
+        guard !places.isEmpty else { return Plan() }
         let placement = PartitionPlacement(places)
-        let changes = zip(partitions, placement.plan(partitions, impaired: impaired)).lazy.filter { $1 != $0.replicas }
-        return changes.prefix(movesMax).map { (id: $0.id, replicas: $1) }
+        let impaired = placement.nodes.filter { isDead($0) || hasCuts($0) }
+        let wanted = placement.place(partitions, impaired: impaired, isStuck: partitions.map { isDead($0.primary) })
+        let changes = zip(partitions, wanted).filter { $1 != $0.replicas }.map { (id: $0.id, replicas: $1) }
+        return Plan(changes: changes, impaired: impaired)
     }
 
-    private func plan(_ partitions: [Present], impaired: Set<NodeID>) -> [[NodeID]] {
+    /// Returns the first `movesMax` changes of the plan for a healthy cluster.
+    package static func changes(
+        of partitions: [Present], over places: [Place], movesMax: Int
+    ) -> [(id: PartitionID, replicas: [NodeID])] {
+        Array(
+            plan(for: partitions, over: places, isDead: { _ in false }, hasCuts: { _ in false }).changes.prefix(
+                movesMax))
+    }
+
+    private func place(_ partitions: [Present], impaired: [NodeID], isStuck: [Bool]) -> [[NodeID]] {
         let topics = partitions.map(\.id.topic)
         var replicas = PartitionShares(holders: partitions.map(keep), topics: topics, nodeCount: nodes.count)
         for (index, partition) in partitions.enumerated() { complete(index, to: count(for: partition), &replicas) }
         let mayReceive = nodes.map { !impaired.contains($0) }
         replicas.level { partition, holders, from, to in
-            mayReceive[to] && !partitions[partition].isStuck && isFree(to, in: holders, replacing: from)
+            mayReceive[to] && !isStuck[partition] && isFree(to, in: holders, replacing: from)
                 && (zones[from] == zones[to] || crowd(at: to, holders) < crowd(at: from, holders))
         }
         let holders = replicas.holders
         var leaders = PartitionShares(holders: holders.map { [$0[0]] }, topics: topics, nodeCount: nodes.count)
-        leaders.level { partition, _, _, to in holders[partition].contains(to) && !partitions[partition].isStuck }
+        leaders.level { partition, _, _, to in holders[partition].contains(to) && !isStuck[partition] }
         return zip(holders, leaders.holders).map { holders, leader in
             var order = holders
             order.swapAt(0, order.firstIndex(of: leader[0]) ?? 0)
