@@ -4,15 +4,8 @@ import Wire
 ///
 /// Nodes report the times of the syncs that they make anyway, so equal disks cost each other no write. Each node judges only itself.
 struct DiskComparison {
-    private struct Report {
-        let node: NodeID
-        let body: DiskReport
-        let atMs: UInt64
-    }
-
     private let limits: CoreLimits.Disk
-    /// The latest one of each member of the ring.
-    private var reports: [Report] = []
+    private var reports = LatestReports<DiskReport>()
     private var reviewedSyncs = 0
     private var nextReviewMs: UInt64 = 0
     /// The consecutive reviews that have found the disk slower, and the time of the first.
@@ -22,18 +15,16 @@ struct DiskComparison {
     init(limits: CoreLimits.Disk) { self.limits = limits }
 
     mutating func record(_ report: DiskReport, of node: NodeID, _ context: NodeContext) {
-        reports.removeAll { $0.node == node || context.ring?.member($0.node) == nil }
-        reports.append(Report(node: node, body: report, atMs: context.nowMs))
+        reports.remove { peer, _ in context.ring?.member(peer) == nil }
+        reports.record(report, of: node, nowMs: context.nowMs)
     }
 
     /// Returns whether the set of trailing nodes has changed.
     mutating func tick(_ context: inout NodeContext) -> Bool {
         if context.nowMs >= nextReviewMs { review(&context) }
-        var trailing = isTrailing ? [context.identity.id] : []
-        for report in reports where report.body.isTrailing && context.nowMs < report.atMs + limits.reportLifeMs {
-            trailing.append(report.node)
+        let trailing = reports.nodes(including: isTrailing ? context.identity.id : nil) { report, atMs in
+            report.isTrailing && context.nowMs < atMs + limits.reportLifeMs
         }
-        trailing.sort()
         guard trailing != context.peers.slowerDisks else { return false }
         context.peers.set(slowerDisks: trailing)
         return true
@@ -87,8 +78,6 @@ struct DiskComparison {
         }
         let quickUsMax = min(ownUs / limits.ratio, ownUs - limits.trailingMarginUs)
         return Mutation.trailsWithoutComparing.isOn
-            || context.peersFormQuorum { node in
-                reports.contains { $0.node == node && $0.atMs >= reportedSinceMs && $0.body.syncUs <= quickUsMax }
-            }
+            || reports.formQuorum(context) { report, atMs in atMs >= reportedSinceMs && report.syncUs <= quickUsMax }
     }
 }

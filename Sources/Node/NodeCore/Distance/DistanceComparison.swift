@@ -4,15 +4,8 @@ import Wire
 ///
 /// Each node judges only itself. A report follows a round trip to a far peer, so nodes on one site exchange none.
 struct DistanceComparison {
-    private struct Report {
-        let node: NodeID
-        let body: DistanceReport
-        let atMs: UInt64
-    }
-
     private var roundTrips = RoundTrips()
-    /// The latest one of each peer.
-    private var reports: [Report] = []
+    private var reports = LatestReports<DistanceReport>()
     /// Set while this node is distant. Each review that confirms the distance moves it on.
     private var distantUntilMs: UInt64?
 
@@ -22,8 +15,7 @@ struct DistanceComparison {
     }
 
     mutating func record(_ report: DistanceReport, of node: NodeID, nowMs: UInt64) {
-        reports.removeAll { $0.node == node }
-        reports.append(Report(node: node, body: report, atMs: nowMs))
+        reports.record(report, of: node, nowMs: nowMs)
     }
 
     mutating func record(roundTripMs: UInt64, to node: NodeID, _ context: inout NodeContext) {
@@ -44,9 +36,9 @@ struct DistanceComparison {
     /// Returns whether the set of distant nodes has changed.
     mutating func tick(_ context: inout NodeContext) -> Bool {
         guard distantUntilMs != nil || !reports.isEmpty || !context.peers.distant.isEmpty else { return false }
-        reports.removeAll { $0.atMs + context.limits.distance.reportLifeMs <= context.nowMs }
-        let own = distantUntilMs == nil ? [] : [context.identity.id]
-        let distant = (own + reports.filter(\.body.isDistant).map(\.node)).sorted()
+        reports.remove { _, atMs in atMs + context.limits.distance.reportLifeMs <= context.nowMs }
+        let own = distantUntilMs == nil ? nil : context.identity.id
+        let distant = reports.nodes(including: own) { report, _ in report.isDistant }
         guard distant != context.peers.distant else { return false }
         context.peers.set(distant: distant)
         return true
@@ -89,8 +81,6 @@ struct DistanceComparison {
         let limits = context.limits.distance
         guard ownMs >= limits.marginMs, !Mutation.distanceUnnoticed.isOn else { return false }
         return Mutation.distantWithoutComparing.isOn
-            || context.peersFormQuorum { node in
-                reports.contains { $0.node == node && $0.body.quorumMs <= ownMs / limits.ratio }
-            }
+            || reports.formQuorum(context) { report, _ in report.quorumMs <= ownMs / limits.ratio }
     }
 }
