@@ -3,19 +3,9 @@ import Testing
 import Wire
 
 @Suite struct DetectionTests {
-    private func cluster(_ count: Int, seed: UInt64, lossPerMille: Int = 0) -> VirtualNetwork {
-        let network = VirtualNetwork(seed: seed)
-        network.addCluster(count)
-        let joined = network.run(forMs: 5_000) { $0.agrees }
-        precondition(joined, "the cluster did not come together")
-        network.run(forMs: 3_000)
-        network.lossPerMille = lossPerMille
-        return network
-    }
-
     /// The goal for failover: everybody knows within 0.7 s when the connections of the killed node close.
     @Test(arguments: 1...20) func aKilledNodeOfThreeIsDeadWithin700Ms(seed: UInt64) {
-        let network = cluster(3, seed: seed)
+        let network = cluster(3, seed: seed, restingMs: 3_000)
         let startMs = network.nowMs
         network.kill(1, hint: true)
         #expect(network.run(forMs: 700) { $0.state(of: 2, at: 0) == .dead && $0.state(of: 2, at: 2) == .dead })
@@ -30,7 +20,7 @@ import Wire
     @Test(arguments: [2, 3, 5, 8, 16], [UInt64(1), 2, 3]) func aSilentNodeIsDeadWithinTheBound(count: Int, seed: UInt64)
     {
         let configuration = MembershipConfiguration()
-        let network = cluster(count, seed: seed)
+        let network = cluster(count, seed: seed, restingMs: 3_000)
         network.kill(count - 1, hint: false)
         let boundMs =
             UInt64(2 * count) * configuration.probeIntervalMs + configuration.suspicionMaxMs(members: count) + 1_000
@@ -42,7 +32,7 @@ import Wire
     }
 
     @Test func aSilentNodeOf64IsSoonDead() {
-        let network = cluster(64, seed: 3)
+        let network = cluster(64, seed: 3, restingMs: 3_000)
         let startMs = network.nowMs
         network.kill(40, hint: false)
         #expect(
@@ -54,7 +44,7 @@ import Wire
 
     /// Nobody but node 1 loses its connection, so the others hear of the suspicion before they would have probed.
     @Test(arguments: [UInt64(1), 2, 3, 4]) func thoseWhoHearOfASuspicionConfirmIt(seed: UInt64) {
-        let network = cluster(9, seed: seed)
+        let network = cluster(9, seed: seed, restingMs: 3_000)
         network.kill(8, hint: false)
         network.give(.disconnected(NodeID(9)), to: 0)
         let startMs = network.nowMs
@@ -65,7 +55,7 @@ import Wire
     }
 
     @Test func newsReachesEveryoneInAFewRoundsOfGossip() {
-        let network = cluster(24, seed: 12)
+        let network = cluster(24, seed: 12, restingMs: 3_000)
         let change = PeerIdentity(
             role: .node, id: NodeID(5), name: "n5", incarnation: 40, address: "n5:7000")
         network.give(.connected(change, address: "n5:7000"), to: 0)
@@ -76,7 +66,7 @@ import Wire
     }
 
     @Test func nobodyIsAccusedWithoutLoss() {
-        let network = cluster(16, seed: 4)
+        let network = cluster(16, seed: 4, restingMs: 3_000)
         network.latencyMs = 1...20
         network.run(forMs: 300_000)
         #expect(network.accusations([.suspect, .dead]) == 0)
@@ -84,7 +74,8 @@ import Wire
     }
 
     @Test(arguments: [3, 8, 16]) func nobodyIsDeclaredDeadWhenAFifthIsLost(count: Int) {
-        let network = cluster(count, seed: 5, lossPerMille: 200)
+        let network = cluster(count, seed: 5, restingMs: 3_000)
+        network.lossPerMille = 200
         network.run(forMs: 300_000)
         #expect(network.lostCount > 500 * count)
         #expect(network.accusations([.dead]) == 0)
@@ -94,7 +85,7 @@ import Wire
     }
 
     @Test func aShortInterruptionIsBridged() {
-        let network = cluster(5, seed: 13)
+        let network = cluster(5, seed: 13, restingMs: 3_000)
         for _ in 0..<30 {
             network.isCut = { _, _ in true }
             network.run(forMs: 120)
@@ -108,7 +99,7 @@ import Wire
     @Test(arguments: [4, 5, 6, 7, 8], [UInt64(1), 2, 3, 4]) func aKilledNodeOfAFewIsDeadWithin900Ms(
         count: Int, seed: UInt64
     ) {
-        let network = cluster(count, seed: seed)
+        let network = cluster(count, seed: seed, restingMs: 3_000)
         let startMs = network.nowMs
         network.kill(1, hint: true)
         #expect(
@@ -121,14 +112,14 @@ import Wire
     }
 
     @Test func oneBadLinkAccusesNobody() {
-        let network = cluster(5, seed: 6)
+        let network = cluster(5, seed: 6, restingMs: 3_000)
         network.isCut = { from, to in [from, to].sorted() == ["n2:7000", "n3:7000"] }
         network.run(forMs: 60_000)
         #expect(network.accusations([.suspect, .dead]) == 0, "the others reach it on its behalf")
     }
 
     @Test func aClosedConnectionOfALivingNodeIsNoDeath() {
-        let network = cluster(3, seed: 7)
+        let network = cluster(3, seed: 7, restingMs: 3_000)
         for _ in 0..<20 {
             network.give(.disconnected(NodeID(2)), to: 0)
             network.run(forMs: 50)
@@ -137,7 +128,7 @@ import Wire
     }
 
     @Test func aPausedNodeDeclaresDeadNobodyWhenItGoesOn() {
-        let network = cluster(5, seed: 8)
+        let network = cluster(5, seed: 8, restingMs: 3_000)
         network.pause(2)
         network.run(forMs: 20_000)
         #expect(network.state(of: 3, at: 0) == .dead)
@@ -148,7 +139,7 @@ import Wire
     }
 
     @Test func suspectsKeepTheirTimeThroughAPauseOfTheAccuser() {
-        let network = cluster(3, seed: 11)
+        let network = cluster(3, seed: 11, restingMs: 3_000)
         network.pause(2)
         #expect(network.run(forMs: 3_000) { $0.state(of: 3, at: 0) == .suspect && $0.state(of: 3, at: 1) == .suspect })
         network.pause(0)
@@ -160,7 +151,7 @@ import Wire
     }
 
     @Test func aShortPauseIsRefuted() {
-        let network = cluster(5, seed: 9)
+        let network = cluster(5, seed: 9, restingMs: 3_000)
         network.pause(2)
         #expect(network.run(forMs: 3_000) { $0.state(of: 3, at: 0) == .suspect })
         network.resume(2)
@@ -171,7 +162,7 @@ import Wire
     }
 
     @Test func aLeavingNodeHasLeftAtOnce() {
-        let network = cluster(4, seed: 10)
+        let network = cluster(4, seed: 10, restingMs: 3_000)
         network.give(.leave, to: 2)
         network.run(forMs: 20)
         #expect([0, 1, 3].allSatisfy { network.state(of: 3, at: $0) == .left })

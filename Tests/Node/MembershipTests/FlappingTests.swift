@@ -3,14 +3,6 @@ import Testing
 import Wire
 
 @Suite struct FlappingTests {
-    private func cluster(_ count: Int, seed: UInt64) -> VirtualNetwork {
-        let network = VirtualNetwork(seed: seed)
-        network.addCluster(count)
-        let joined = network.run(forMs: 5_000) { $0.agrees }
-        precondition(joined, "the cluster did not come together")
-        return network
-    }
-
     @Test func aMemberThatComesAndGoesIsCounted() {
         let network = cluster(3, seed: 1)
         for round in 1...3 as ClosedRange<UInt64> {

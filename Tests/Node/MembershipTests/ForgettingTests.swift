@@ -4,16 +4,6 @@ import Wire
 @testable import Membership
 
 @Suite struct ForgettingTests {
-    private func cluster(_ count: Int, seed: UInt64, configuration: MembershipConfiguration = MembershipConfiguration())
-        -> VirtualNetwork
-    {
-        let network = VirtualNetwork(seed: seed)
-        network.addCluster(count, configuration: configuration)
-        let joined = network.run(forMs: 5_000) { $0.agrees }
-        precondition(joined, "the cluster did not come together")
-        return network
-    }
-
     /// Kills a node and waits until the others know.
     private func declareDead(_ index: Int, in network: VirtualNetwork) {
         let id = network.nodes[index].swim.local.id

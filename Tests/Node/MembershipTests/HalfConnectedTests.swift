@@ -6,13 +6,6 @@ import Wire
 @Suite struct HalfConnectedTests {
     enum Cut: CaseIterable { case incoming, outgoing, both }
 
-    private func cluster(_ count: Int, seed: UInt64) throws -> VirtualNetwork {
-        let network = VirtualNetwork(seed: seed)
-        network.addCluster(count)
-        try #require(network.run(forMs: 5_000) { $0.agrees })
-        return network
-    }
-
     private func isolateLast(in network: VirtualNetwork, _ cut: Cut, bridge: Int = 1) {
         let (isolated, bridge) = ("n\(network.nodes.count):7000", "n\(bridge):7000")
         network.isCut = { from, to in
@@ -29,9 +22,9 @@ import Wire
     }
 
     @Test(arguments: [Cut.outgoing, .both])
-    func `members that reach each other never hold each other dead`(cut: Cut) throws {
+    func `members that reach each other never hold each other dead`(cut: Cut) {
         for seed in 1...3 as ClosedRange<UInt64> {
-            let network = try cluster(10, seed: seed)
+            let network = cluster(10, seed: seed)
             isolateLast(in: network, cut)
             network.run(forMs: 12_000)
             let dead = network.nodes.dropLast().flatMap(\.changes).map(\.member).filter { $0.state == .dead }
@@ -39,8 +32,8 @@ import Wire
         }
     }
 
-    @Test(arguments: Cut.allCases) func `accusations end, also after the bridge has changed`(cut: Cut) throws {
-        let network = try cluster(6, seed: 1)
+    @Test(arguments: Cut.allCases) func `accusations end, also after the bridge has changed`(cut: Cut) {
+        let network = cluster(6, seed: 1)
         for bridge in 1...2 {
             isolateLast(in: network, cut, bridge: bridge)
             let comesToRest = (1...4).contains { _ in
@@ -52,8 +45,8 @@ import Wire
         }
     }
 
-    @Test(arguments: [1, 3]) func `a member that stops is found dead, even if it is the bridge`(stopped: Int) throws {
-        let network = try cluster(6, seed: 2)
+    @Test(arguments: [1, 3]) func `a member that stops is found dead, even if it is the bridge`(stopped: Int) {
+        let network = cluster(6, seed: 2)
         isolateLast(in: network, .both)
         network.run(forMs: 5_000)
         network.kill(stopped - 1, hint: false)
@@ -62,16 +55,16 @@ import Wire
         #expect(observers.allSatisfy { network.state(of: stopped, at: $0) == .dead })
     }
 
-    @Test func `a sudden verdict is refuted, even if it comes twice`() throws {
-        let network = try cluster(4, seed: 3)
+    @Test func `a sudden verdict is refuted, even if it comes twice`() {
+        let network = cluster(4, seed: 3)
         for _ in 1...2 { report(.dead, by: 4, source: 4, in: network) }
         #expect(network.state(of: 2, at: 0) == .suspect)
         #expect(network.run(forMs: 500) { $0.agrees })
         #expect(network.accusations([.dead]) == 0)
     }
 
-    @Test func `a verdict holds after a suspicion`() throws {
-        let network = try cluster(4, seed: 4)
+    @Test func `a verdict holds after a suspicion`() {
+        let network = cluster(4, seed: 4)
         network.kill(1, hint: false)
         report(.suspect, by: 4, source: 4, in: network)
         network.run(forMs: MembershipConfiguration().gossipIntervalMs)
@@ -79,8 +72,8 @@ import Wire
         #expect(network.state(of: 2, at: 0) == .dead)
     }
 
-    @Test func `a verdict holds when another member passes it on`() throws {
-        let network = try cluster(4, seed: 5)
+    @Test func `a verdict holds when another member passes it on`() {
+        let network = cluster(4, seed: 5)
         report(.dead, by: 3, source: 4, in: network)
         #expect(network.state(of: 2, at: 0) == .dead)
     }

@@ -3,14 +3,6 @@ import Testing
 import Wire
 
 @Suite struct HealingTests {
-    private func cluster(_ count: Int, seed: UInt64) -> VirtualNetwork {
-        let network = VirtualNetwork(seed: seed)
-        network.addCluster(count)
-        let joined = network.run(forMs: 5_000) { $0.agrees }
-        precondition(joined, "the cluster did not come together")
-        return network
-    }
-
     private static func half(_ address: String) -> Bool {
         (Int(address.dropFirst().prefix { $0 != ":" }) ?? 0) % 2 == 0
     }

@@ -200,3 +200,16 @@ final class VirtualNetwork {
         give(.received(from: delivery.from, bytes: delivery.bytes), to: index)
     }
 }
+
+/// Returns members that agree on each other, and have then run for `restingMs`, in which the news of their meeting dies down.
+func cluster(
+    _ count: Int, seed: UInt64, configuration: MembershipConfiguration = MembershipConfiguration(),
+    restingMs: UInt64 = 0
+) -> VirtualNetwork {
+    let network = VirtualNetwork(seed: seed)
+    network.addCluster(count, configuration: configuration)
+    let joined = network.run(forMs: 5_000) { $0.agrees }
+    precondition(joined, "the cluster did not come together")
+    if restingMs > 0 { network.run(forMs: restingMs) }
+    return network
+}
