@@ -1,4 +1,6 @@
+import NIOCore
 import Synchronization
+import TestKit
 import Testing
 import Wire
 
@@ -55,7 +57,11 @@ import Wire
             }
         }
         try await cluster.withClient { client in
-            while await client.answeringNodes().count < 6 { await Task.yield() }
+            // While only two to four nodes are doubted, the doubts alone end the read.
+            let engine = client.router.engine
+            try await eventually("every node has answered, and is doubted") {
+                try await engine.eventLoop.submit { engine.open.all.count { $0.isDoubted } }.get() == 6
+            }
             await #expect(throws: ClientError.self) { try await client.get(Key("a")) }
             #expect(cluster.nodes.flatMap(\.received).count { $0.type == .readRequest } <= ring.members.count)
         }
