@@ -1,4 +1,4 @@
-"""Clusters and their faults. A seed fixes the case, but not the ring, because nodes draw their own ids."""
+"""Clusters and their faults. A seed fixes the case and its ring. The cluster still draws the ids of topics and queues."""
 
 import itertools
 import random
@@ -36,6 +36,8 @@ class Case:
     choose_fault: Callable
     # Whether every request runs once before the fault. Otherwise no cache is filled, and no register of a first use exists.
     is_warm: bool = True
+    # It fixes the ring. Without it, each run draws one.
+    seed: int | None = None
 
 
 def kill_majority(replicas):
@@ -98,4 +100,4 @@ def draw_case(seed):
     draw = random.Random(seed)
     shape = Shape.numbered(draw.randint(5, 12), draw.choice(("", "", "abc", "abcd")))
     fault = DRAWS[seed % len(DRAWS)](draw, shape)
-    return Case(shape, lambda _: fault, is_warm=draw.random() < 0.5)
+    return Case(shape, lambda _: fault, is_warm=draw.random() < 0.5, seed=seed)

@@ -1,4 +1,4 @@
-"""The option that chooses the seeds of the drawn cases."""
+"""The option that chooses the seeds of the cases."""
 
 
 def seeds(text):
@@ -7,9 +7,9 @@ def seeds(text):
 
 
 def pytest_addoption(parser):
-    parser.addoption("--seeds", type=seeds, default=[1], help="one seed or FIRST-LAST, for test_drawn (default: 1)")
+    parser.addoption("--seeds", type=seeds, help="one seed or FIRST-LAST, for test_drawn (default: 1); the first also fixes the ring of test_fixed")
 
 
 def pytest_generate_tests(metafunc):
     if "seed" in metafunc.fixturenames:
-        metafunc.parametrize("seed", metafunc.config.getoption("seeds"))
+        metafunc.parametrize("seed", metafunc.config.getoption("seeds") or [1])

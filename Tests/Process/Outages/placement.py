@@ -76,7 +76,7 @@ class Placement:
             self.topics = {name: self._partitions(client.topic(name)) for name in topics}
             self._queue_ids = {name: self._queue_id(client, name) for name in queues}
             # A misspelled register would have other replicas.
-            for key in self.partitions[0].registers:
+            for key in self.partitions[0].registers if topics else ():
                 assert client.read(key.encode())[0], f"there is no register {key!r}"
         finally:
             for connection in client.connections.values():

@@ -1,7 +1,10 @@
 """A failure costs only the data whose majority it takes. The script `run` gives these tests their namespaces."""
 
 import asyncio
+import dataclasses
+import itertools
 import os
+import random
 
 import pytest
 from cases import FIXED, Case, draw_case
@@ -10,14 +13,19 @@ from trial import Trial
 
 
 @pytest.fixture
-def check(tmp_path, monkeypatch):
+def check(tmp_path, monkeypatch, pytestconfig):
     assert os.getpid() == 1, "start these tests with Tests/Process/Outages/run"
     # The commands must not find the user's contexts.
     monkeypatch.setenv("HOME", str(tmp_path))
+    numbers = itertools.count(1)
 
     def check(case, perform=Trial.perform):
-        if findings := asyncio.run(perform(Trial(os.environ["STORMO_BINARY"], tmp_path / "cluster", case))):
-            pytest.fail("\n".join([*findings, f"The logs are in {tmp_path / 'cluster'}"]), pytrace=False)
+        if case.seed is None:
+            case = dataclasses.replace(case, seed=(pytestconfig.getoption("seeds") or [random.randrange(1 << 32)])[0])
+        print(f"--seeds {case.seed} repeats this ring")
+        folder = tmp_path / f"cluster-{next(numbers)}"
+        if findings := asyncio.run(perform(Trial(os.environ["STORMO_BINARY"], folder, case))):
+            pytest.fail("\n".join([*findings, f"The logs are in {folder}"]), pytrace=False)
 
     return check
 
@@ -30,6 +38,18 @@ def test_fixed(check, name):
 @pytest.mark.parametrize("nodes", [3, 7])
 def test_fixed_loss_of_a_tenth_of_all_packets_fails_no_call(check, nodes):
     check(Case(Shape.numbered(nodes), None), lambda trial: trial.lose_packets(10))
+
+
+def test_fixed_seed_gives_the_same_ring_twice(check):
+    rings = []
+
+    async def note_ring(trial):
+        ring = await trial.form_ring()
+        rings.append([ring.replicas(f"key-{number}") for number in range(1000)])
+
+    for seed in (1, 1, 2):
+        check(Case(Shape.numbered(5), None, seed=seed), note_ring)
+    assert rings[0] == rings[1] != rings[2]
 
 
 def test_drawn(check, seed):

@@ -13,6 +13,7 @@ import httpx
 import stormo
 import work
 from cluster import GATEWAYS, TOKEN, Cluster, CommandFailed
+from identities import draw_ids, write_identity
 from placement import Placement, Survivors
 
 # The promise holds for requests that begin this long after the fault.
@@ -44,6 +45,7 @@ class Trial:
         self._cluster = Cluster(program, folder, 1, case.shape, DISK_MEBIBYTES, node_flags=("--journal-segment-bytes", "1MiB"))
         self._gateway = self._cluster.servers[GATEWAYS[0]]
         self._url = f"http://{self._gateway.address}:7400"
+        self._seeds = [f"{self._cluster.servers[name].address}:7400" for name in case.shape.nodes]
 
     @contextlib.asynccontextmanager
     async def _prepared(self):
@@ -91,10 +93,23 @@ class Trial:
                     self._findings.append(f"{process.name} has ended with {process.exit_code}")
         return self._findings
 
+    async def form_ring(self):
+        """Returns the ring of the cluster, which gets no data."""
+        try:
+            await self._start_nodes()
+            return Placement(self._seeds, (), ()).ring
+        finally:
+            self._cluster.remove()
+
+    async def _start_nodes(self):
+        for name, node_id in draw_ids(self._case.shape.nodes, self._case.seed).items():
+            write_identity(self._cluster.disks[name].data, name, node_id)
+        self._cluster.start_nodes()
+        await require(self._missing_nodes)
+
     async def _prepare(self):
         cluster = self._cluster
-        cluster.start_nodes()
-        await require(self._missing_nodes)
+        await self._start_nodes()
         self._token, self._revoked_token = [
             json.loads(await cluster.command("token", "create", name, "--role", "operator", "-o", "json"))["token"] for name in ("kept", "revoked")
         ]
@@ -116,8 +131,7 @@ class Trial:
             yield f"not all nodes are there: {status['problems']}"
 
     async def _unsettled_partitions(self):
-        seeds = [f"{self._cluster.servers[name].address}:7400" for name in self._case.shape.nodes]
-        self._placement = Placement(seeds, work.TOPICS, work.QUEUES)
+        self._placement = Placement(self._seeds, work.TOPICS, work.QUEUES)
         if not self._placement.is_settled:
             yield "some replicas are moving, or not in sync"
 
