@@ -59,6 +59,8 @@ FIXED = {
     "half-connected": Case(SIX, lambda _: half_connect("n6", ["n1"], SIX.nodes)),
     "one-link-of-three": Case(Shape.numbered(3), lambda _: Fault(links=(("n1", "n3"),))),
     "no-fault": Case(Shape.numbered(5), lambda _: Fault()),
+    # In this seed's ring, these two nodes also hold the majorities of most copies.
+    "lost-accounts-and-copies": Case(Shape.numbered(5), lambda _: Fault(killed=("n1", "n5")), is_warm=False, seed=4),
     **{f"lost-{name}": losing_single_key(name) for name in SINGLE_KEYS},
 }
 

@@ -111,6 +111,11 @@ class Placement:
     def of_keys(self, *keys):
         return [self.ring.replicas(key) for key in keys]
 
+    def has_accounts(self, is_available):
+        """The accounts need their key, or most of its copies (docs/internals/gateway.md)."""
+        key, *copies = self.of_keys("\0gateway/accounts", *(f"\0gateway/copy/{number}/accounts" for number in range(ACCOUNT_COPIES)))
+        return is_available(key) or 2 * sum(map(is_available, copies)) > ACCOUNT_COPIES
+
     def of_partition(self, partition):
         return [partition.replicas, *self.of_keys(*partition.registers)]
 
@@ -146,9 +151,10 @@ class Survivors:
         return has_majority(self.nodes, side)
 
     def can_read_accounts(self, placement):
-        """The accounts need their key, or most of its copies (docs/internals/gateway.md)."""
-        key, *copies = placement.of_keys("\0gateway/accounts", *(f"\0gateway/copy/{number}/accounts" for number in range(ACCOUNT_COPIES)))
-        return self.can_serve([key]) or 2 * sum(self.can_serve([copy]) for copy in copies) > ACCOUNT_COPIES
+        return placement.has_accounts(lambda replicas: self.can_serve([replicas]))
+
+    def have_lost_accounts(self, placement):
+        return not placement.has_accounts(lambda replicas: not self.have_lost(replicas))
 
     def have_lost(self, replicas):
         """Whether a majority is dead. Data that has only lost links may still be served, through a node that reaches both ends."""

@@ -35,6 +35,8 @@ PERCENT_TOLERANCE = 0.11
 # The kinds of problems by which `status` calls a topic unavailable.
 OUTAGE_KINDS = {"no_quorum", "no_data", "no_primary", "not_writable", "topics_unknown"}
 USER, PASSWORD = "ada", "the password of the outage test"
+# It needs valid credentials and no data. `/session` would answer a wrong token with 200.
+GUARDED_PATH = "/sharding/locate?key=any"
 DISK_MEBIBYTES = 256
 
 
@@ -73,6 +75,8 @@ class Trial:
             self._requests = list(work.requests(self._placement))
             self._promised = [request for request in self._requests if request.is_promised(self._survivors)]
             print(f"{self._case.shape}; {self._fault}; {len(self._promised)} of {len(self._requests)} requests must succeed")
+            if not (has_accounts := self._survivors.can_read_accounts(self._placement)):
+                await self._start_bystander()
             stack.enter_context(self._cluster.cut(self._fault.links))
             for name in self._fault.killed:
                 self._cluster.servers[name].kill()
@@ -80,14 +84,18 @@ class Trial:
             self._gateway.kill()
             await self._start_gateway()
             # A password's hash takes a third of a second of CPU time, so it must not compete with the other requests.
-            if self._survivors.can_read_accounts(self._placement):
+            if has_accounts:
                 await self._check_sign_in()
             else:
+                await self._check_refused_sign_in()
+                await self._check_bystander()
                 print("the accounts and most of their copies are lost, so the requests use the token of the gateway's settings")
                 self._token = TOKEN
             await self._check_separate_clients()
             await self._check_shared_client()
             await asyncio.gather(self._check_listings(), self._check_refusals(), self._check_pause(), self._check_status(), self._check_rest())
+            if not has_accounts:
+                await self._check_bystander()
             for process in self._cluster.processes:
                 if process.exit_code is not None:
                     self._findings.append(f"{process.name} has ended with {process.exit_code}")
@@ -167,17 +175,54 @@ class Trial:
             self._http.cookies.clear()
             digest = hmac.new(b"stormo session", token.rpartition(".")[0].encode(), hashlib.sha256).hexdigest()
             if self._survivors.can_serve(self._placement.of_keys(f"\0gateway/ended-session/{digest}")):
-                await self._send_until_served("GET", "/session", token)
+                await self._send_until_served("GET", GUARDED_PATH, token)
 
-        attempts = {"token": self._send_until_served("GET", "/session", self._token), "password": with_password()}
+        attempts = {"token": self._send_until_served("GET", GUARDED_PATH, self._token), "password": with_password()}
         for means, error in zip(attempts, await asyncio.gather(*map(failure_of, attempts.values())), strict=True):
             if error:
                 self._findings.append(f"sign-in with a {means} failed: {error}")
 
+    async def _start_bystander(self):
+        """Starts the second gateway, which reads the accounts before the fault and keeps running."""
+
+        async def refusal():
+            if (status := await self._status_at_bystander(self._token)) != 200:
+                yield f"the second gateway answers a token with {status}"
+
+        self._cluster.servers[GATEWAYS[1]].start()
+        await require(refusal)
+
+    async def _status_at_bystander(self, token):
+        return await self._status_of("GET", f"http://{self._cluster.servers[GATEWAYS[1]].address}:7400{GUARDED_PATH}", token)
+
+    async def _status_of(self, *request, **options):
+        try:
+            return (await self._send(*request, timeout=REQUEST_SECONDS_MAX, **options)).status_code
+        except httpx.TransportError as error:
+            return repr(error)
+
+    async def _check_bystander(self):
+        if (status := await self._status_at_bystander(self._token)) != 200:
+            self._findings.append(f"a gateway that has read the accounts before their loss answers a token with {status}")
+        if await self._status_at_bystander(self._revoked_token) == 200:
+            self._findings.append("a gateway that has read the accounts before their loss accepts a revoked token")
+
+    async def _check_refused_sign_in(self):
+        """A 401 would tell a client that its credentials are wrong. Accounts that have only lost links may still be read."""
+        allowed = (503,) if self._survivors.have_lost_accounts(self._placement) else (200, 503)
+        statuses = {
+            "token": await self._status_of("GET", GUARDED_PATH, self._token),
+            "password": await self._status_of("POST", "/login", json={"username": USER, "password": PASSWORD}),
+        }
+        self._http.cookies.clear()
+        for means, status in statuses.items():
+            if status not in allowed:
+                self._findings.append(f"a gateway that started without the accounts answers a {means} with {status}")
+
     async def _check_refusals(self):
         for what, token in (("no token", None), ("a wrong token", "wrong"), ("a revoked token", self._revoked_token)):
             with contextlib.suppress(httpx.TransportError):
-                response = await self._send("GET", "/sharding/locate?key=any", token, timeout=REQUEST_SECONDS_MAX)
+                response = await self._send("GET", GUARDED_PATH, token, timeout=REQUEST_SECONDS_MAX)
                 if response.status_code not in (401, 429, 503):
                     self._findings.append(f"a request with {what} got {response.status_code}")
 
