@@ -3,6 +3,7 @@
 import contextlib
 import dataclasses
 import random
+import signal
 import time
 
 import httpx
@@ -14,7 +15,7 @@ from celery import chain, chord, group
 from celery.exceptions import ChordError, TaskRevokedError
 from celery.exceptions import TimeoutError as ResultTimeout
 from kombu.exceptions import EncodeError, OperationalError
-from stormo._sync_pool import Pool
+from stormo._sync_pool import Connection, Pool
 from stormo.celery import _chords, _polling
 
 WAIT = kit.PATIENCE_SECONDS
@@ -32,6 +33,27 @@ def test_results_and_failures(served):
         served.app.AsyncResult(result.id).get(0.1)
     with pytest.raises(KeyError):
         jobs.fail.delay().get(WAIT)
+
+
+@pytest.mark.parametrize("kind", [TimeoutError, ConnectionError, ValueError])
+@pytest.mark.parametrize("call", ["delay", "get"])
+def test_the_exception_of_a_signal_handler_ends_a_call(served, monkeypatch, call, kind):
+    def handler(*_):
+        raise kind("the program's own")
+
+    def interrupted(*arguments):
+        monkeypatch.undo()
+        signal.raise_signal(signal.SIGUSR1)
+
+    result = jobs.add.delay(1, 2)
+    earlier = signal.signal(signal.SIGUSR1, handler)
+    monkeypatch.setattr(Connection, "await_response", interrupted)
+    try:
+        with pytest.raises(kind, match="the program's own"):
+            jobs.add.delay(1, 2) if call == "delay" else result.get(WAIT)
+    finally:
+        signal.signal(signal.SIGUSR1, earlier)
+    assert result.get(WAIT) == 3
 
 
 def test_progress_is_reported(served):

@@ -13,6 +13,7 @@ from . import _network
 from ._effects import Response, Send
 from ._errors import ClientClosed
 from ._framing import ResponseReader
+from ._interruptions import reraise_interruption
 
 
 def wake(waiter: "asyncio.Future[None] | None") -> None:
@@ -60,6 +61,7 @@ class Connection(asyncio.BufferedProtocol):
                 self._transport.resume_reading()
                 await arrival
         except OSError as error:
+            reraise_interruption(error)
             raise _network.disconnection(error, was_sent=True) from error
         return body
 
@@ -200,6 +202,7 @@ class Pool:
                 stream = response.stream = (self, connection)
             return response
         except OSError as error:
+            reraise_interruption(error)
             self._peer.close_idle(began)
             raise _network.disconnection(error, was_sent=connection is not None) from error
         finally:
@@ -263,6 +266,7 @@ class Pool:
             try:
                 return await _connected(address, endpoint.port, share)
             except OSError as error:
+                reraise_interruption(error)
                 failure = error
         raise failure
 

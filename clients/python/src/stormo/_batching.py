@@ -4,13 +4,13 @@ import bisect
 import threading
 from collections import deque
 from collections.abc import Callable
-from contextlib import suppress
 from dataclasses import dataclass
 from functools import partial
 from operator import attrgetter
 
 from ._effects import Plan, Promise, Runtime, Wait
 from ._errors import ClientClosed
+from ._interruptions import SuppressOwn
 
 BATCH_CALLS_MAX = 128
 # A batch takes no further call from this size on, and a larger call shares no request.
@@ -152,7 +152,7 @@ class Batcher:
         batch: list[Call] = []
         self._gathering = batch
         # If the process can start no further thread, `_finish` lets the calls continue alone.
-        with suppress(RuntimeError):
+        with SuppressOwn(RuntimeError):
             self._runtime.spawn(self._gather_and_send(batch), partial(self._finish, batch))
 
     def _gather_and_send(self, batch: list[Call]) -> Plan[None]:

@@ -122,7 +122,10 @@ def consume(
     check_count("max_per_key", max_per_key, BATCH_MAX)
     check_options(ack_wait, time_limit, limit, idle)
     loop = _Loop(session, queue, ack_wait or (yield from shortest_ack_wait(session, [queue])), max_per_key)
-    session.runtime.spawn(loop.keep_extending())
-    session.runtime.spawn(loop.enforce_limits(time_limit or math.inf))
-    jobs = loop.emit_jobs(batch, math.inf if limit is None else limit, math.inf if idle is None else idle)
-    yield from with_cleanup(jobs, loop.finish)
+
+    def run() -> Source[Job]:
+        session.runtime.spawn(loop.keep_extending())
+        session.runtime.spawn(loop.enforce_limits(time_limit or math.inf))
+        yield from loop.emit_jobs(batch, math.inf if limit is None else limit, math.inf if idle is None else idle)
+
+    yield from with_cleanup(run(), loop.finish)

@@ -9,6 +9,8 @@ from json.encoder import encode_basestring
 from typing import Any, TypeVar
 from urllib.parse import quote
 
+from ._interruptions import reraise_interruption
+
 T = TypeVar("T")
 Document = dict[str, Any]
 
@@ -99,7 +101,8 @@ def decode_value(data: bytes) -> Any:
     """Returns the JSON value of `data`, or `data` itself if it is not JSON."""
     try:
         value, end = _DECODER.raw_decode(text := data.decode().strip(_SPACES))
-    except (ValueError, RecursionError):
+    except (ValueError, RecursionError) as error:
+        reraise_interruption(error)
         return data
     return value if end == len(text) else data
 

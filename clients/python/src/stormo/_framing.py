@@ -53,7 +53,8 @@ class ResponseReader:
         self.is_reusable = False
 
     def expect(self, may_stream: bool) -> None:
-        self._status, self._may_stream = 0, may_stream
+        # A call that a signal handler has ended may have left its body here.
+        self._status, self._may_stream, self._chunks = 0, may_stream, []
         self.is_stream = self.is_complete = self.is_reusable = False
 
     def feed(self, data: bytes | memoryview) -> None:

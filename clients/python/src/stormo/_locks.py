@@ -181,9 +181,9 @@ def lock(
     until = math.inf if wait is None else session.runtime.now() + wait
     holder = f"{socket.gethostname()}:{os.getpid()}" if owner is None else owner
     lease = yield from session.outlast(f"the lock {name!r}", partial(_acquire, session, name, holder, ttl, until, {}), until)
-    session.runtime.spawn(lease.keep_renewing(on_lost))
-    session.runtime.spawn(lease.watch_expiry(on_lost))
     try:
+        session.runtime.spawn(lease.keep_renewing(on_lost))
+        session.runtime.spawn(lease.watch_expiry(on_lost))
         yield Emit(lease.lock)
     except (Closing, GeneratorExit):
         # The block may still be running, so the lease expires instead of passing to another owner at once.

@@ -14,12 +14,13 @@ import ssl
 import threading
 import time
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager
 from functools import partial
 from typing import Generic, Protocol, TypeVar
 
 from ._effects import Disconnected, Send
 from ._framing import Endpoint
+from ._interruptions import SuppressOwn, reraise_interruption
 from ._trust import Trust
 
 # The connections to one gateway for ordinary calls. Further calls wait for one, in order and until their deadline.
@@ -83,12 +84,13 @@ class Resolver:
         try:
             yield lookup.addresses
         except (concurrent.futures.TimeoutError, asyncio.TimeoutError) as error:
+            reraise_interruption(error)
             raise ConnectionError(f"the name {host} was not resolved in time") from error
         lookup.usable_until = -math.inf
 
 
 def _is_address(host: str) -> bool:
-    with suppress(ValueError):
+    with SuppressOwn(ValueError):
         ipaddress.ip_address(host)
         return True
     return False
@@ -159,6 +161,7 @@ class Peer:
         try:
             yield tls
         except OSError as error:
+            reraise_interruption(error)
             failure = disconnection(error, was_sent=False)
             if tls and failure.is_untrusted and self._trust.reload(tls):
                 failure.is_untrusted = False

@@ -9,6 +9,7 @@ from typing import Any, Literal
 from ._checks import ACK_WAIT, MAX_RUN, RECEIVE_WAIT, RETRY_DELAY, check_choice, check_count, check_number, check_seconds
 from ._documents import Document, from_fields, optional_time, present, segment
 from ._effects import Plan, Source
+from ._interruptions import reraise_interruption
 from ._schedules import time_text
 from ._session import Request, Safety, Session, log
 from ._topics import Record, record_fields
@@ -58,7 +59,8 @@ def reason_text(reason: object) -> str | None:
         return None
     try:
         text = f"{type(reason).__name__}: {reason}".removesuffix(": ") if isinstance(reason, BaseException) else str(reason)
-    except Exception:  # noqa: BLE001 (a broken __str__ must not leave the job unsettled)
+    except Exception as error:  # noqa: BLE001 (a broken __str__ must not leave the job unsettled)
+        reraise_interruption(error)
         text = type(reason).__name__
     return text[:REASON_CHARACTERS_MAX].encode(errors="backslashreplace").decode()
 

@@ -17,6 +17,7 @@ from ._checks import check_number, check_timeout
 from ._documents import Document, encode, exact, parse, with_decoded_values
 from ._effects import Disconnected, Emit, Plan, Response, Runtime, Send, Source, Wait
 from ._errors import ClientClosed, ClosedInDoubt, Denied, OutcomeUnknown, Refused, StormoError, Unavailable, error_of
+from ._interruptions import reraise_interruption
 from ._write_ids import WriteIds, refuses_parameter
 
 T = TypeVar("T")
@@ -544,7 +545,8 @@ def _interpret(response: Response, streams: bool, may_be_null: bool) -> tuple[Do
         return {}, True
     try:
         document = parse(response.body)
-    except ValueError:
+    except ValueError as error:
+        reraise_interruption(error)
         return {"detail": f"not a response of Stormo: {response.body[:FOREIGN_BODY_SHOWN_MAX]!r}"}, False
     return (document if is_success else with_decoded_values(document)), is_success
 

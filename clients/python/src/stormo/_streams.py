@@ -9,6 +9,7 @@ from typing import Protocol, TypeVar
 from ._documents import Document, parse, parse_time, present
 from ._effects import Close, Disconnected, Emit, Plan, Read, Source, Wait, with_cleanup
 from ._errors import StormoError
+from ._interruptions import reraise_interruption
 from ._session import Request, Safety, Session, check_header, log, pause
 
 T_co = TypeVar("T_co", covariant=True)
@@ -67,6 +68,7 @@ class EventParser:
             position = fields[b"id"].decode() if b"id" in fields else None
             return ServerEvent(fields.get(b"event", b"").decode(), position, parse(fields.get(b"data", b"{}")))
         except ValueError as error:
+            reraise_interruption(error)
             raise StormoError(f"the gateway sent a malformed event: {error}") from error
 
 

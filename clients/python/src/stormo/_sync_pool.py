@@ -6,11 +6,11 @@ import socket
 import ssl
 import time
 from collections import deque
-from contextlib import suppress
 
 from . import _network
 from ._effects import Response, Send
 from ._framing import ResponseReader
+from ._interruptions import SuppressOwn, reraise_interruption
 
 # A socket's own timeout never comes more than this many seconds early.
 _TIMER_SLACK = 0.02
@@ -28,9 +28,9 @@ class Connection:
     def exchange(self, request: bytes, silence: float, deadline: float, may_stream: bool) -> Response:
         try:
             self.write(request, silence, deadline, may_stream)
-        except (ConnectionError, ssl.SSLError):
+        except (ConnectionError, ssl.SSLError) as error:
             # A gateway may refuse a large body and close before it has read all of it. Its response says why.
-            pass
+            reraise_interruption(error)
         return self.await_response(silence, deadline)
 
     def write(self, request: bytes, silence: float, deadline: float, may_stream: bool = False) -> None:
@@ -59,15 +59,19 @@ class Connection:
             self._timeout = seconds
 
     def has_failed_with(self, error: OSError) -> bool:
-        """False for the TimeoutError of an application's signal handler, which must end the call."""
+        """False for a TimeoutError that comes before the socket's own, as when the program's `gevent.Timeout` throws one."""
         is_early = time.monotonic() < self._expires_at - _TIMER_SLACK
         return not (isinstance(error, TimeoutError) and error.errno is None and is_early)
 
     def read(self) -> bytes:
         try:
             while not (body := self._reader.take_body()) and not self._reader.is_complete:
+                self._expires_at = time.monotonic() + self._timeout
                 self._reader.feed(self._socket.recv(_network.CHUNK_BYTES))
         except OSError as error:
+            reraise_interruption(error)
+            if not self.has_failed_with(error):
+                raise
             raise _network.disconnection(error, was_sent=True) from error
         return body
 
@@ -75,7 +79,7 @@ class Connection:
         return self._reader.is_reusable and _network.is_alive(self._socket.fileno(), self.used_at)
 
     def interrupt(self) -> None:
-        with suppress(OSError):
+        with SuppressOwn(OSError):
             # The method of SSLSocket would turn encryption off under the thread that is sending.
             socket.socket.shutdown(self._socket, socket.SHUT_RDWR)
 
@@ -107,7 +111,8 @@ class Pool:
         deadline = began + send.time_left
         try:
             self._permits.get(timeout=send.time_left)
-        except queue.Empty:
+        except queue.Empty as error:
+            reraise_interruption(error)
             raise _network.all_busy() from None
         connection = stream = None
         try:
@@ -118,6 +123,7 @@ class Pool:
                 stream = response.stream = (self, connection)
             return response
         except OSError as error:
+            reraise_interruption(error)
             if connection and not connection.has_failed_with(error):
                 raise
             self._peer.close_idle(began)
@@ -130,7 +136,8 @@ class Pool:
         """Returns a connection, which stays busy until `release`, and the bytes to write to it. Raises OSError."""
         try:
             self._permits.get_nowait()
-        except queue.Empty:
+        except queue.Empty as error:
+            reraise_interruption(error)
             raise ConnectionError("all connections are busy") from None
         try:
             connection = self._reuse() or self._open(send, time.monotonic() + send.time_left)
@@ -161,7 +168,7 @@ class Pool:
         self.close_idle(math.inf)
 
     def close_idle(self, used_before: float) -> None:
-        with suppress(IndexError):
+        with SuppressOwn(IndexError):
             while self._idle[0].used_at < used_before:
                 self._idle.popleft().close()
 
@@ -172,7 +179,8 @@ class Pool:
                 self.close_idle(expired)
             while not (connection := self._idle.pop()).is_reusable():
                 connection.close()
-        except IndexError:
+        except IndexError as error:
+            reraise_interruption(error)
             return None
         return connection
 
@@ -180,7 +188,8 @@ class Pool:
         began = time.monotonic()
         try:
             self._openings.get(timeout=_network.shortened(send.read_timeout, deadline))
-        except queue.Empty:
+        except queue.Empty as error:
+            reraise_interruption(error)
             raise _network.disconnection(TimeoutError(), was_sent=False) from None
         try:
             if connection := self._reuse():
@@ -203,6 +212,7 @@ class Pool:
             try:
                 connected = socket.create_connection((address, endpoint.port), share)
             except OSError as error:
+                reraise_interruption(error)
                 failure = error
                 continue
             connected.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)

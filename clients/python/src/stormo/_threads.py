@@ -5,10 +5,14 @@ import threading
 from collections.abc import Callable
 from typing import Any
 
+from ._interruptions import reraise_interruption
+
 # A thread ends after this many seconds without work, so a client that is never closed leaves none behind.
 _IDLE_MAX = 2.0
 
-_Work = tuple[Callable[[], object], Callable[[], object]]
+# A function and the one that reports its end. A signal handler may interrupt a start before or after a thread has got them, so
+# removing the entry, which is atomic, grants the right to call them.
+_Work = dict[str, tuple[Callable[[], object], Callable[[], object]]]
 
 
 class BlockingPromise:
@@ -39,12 +43,13 @@ class Background:
         self._is_closed = False
 
     def start(self, run: Callable[[], object], ended: Callable[[], object]) -> None:
-        if self._hand_over((run, ended)):
-            return
+        work = {"unclaimed": (run, ended)}
         try:
-            threading.Thread(target=self._serve, args=((run, ended),), name="stormo", daemon=True).start()
-        except RuntimeError:
-            ended()
+            if not self._hand_over(work):
+                threading.Thread(target=self._serve, args=(work,), name="stormo", daemon=True).start()
+        except BaseException:
+            if work.pop("unclaimed", None):
+                ended()
             raise
 
     def close(self) -> None:
@@ -55,18 +60,20 @@ class Background:
     def _hand_over(self, work: _Work | None) -> bool:
         try:
             self._idle.popitem()[0].put(work)
-        except KeyError:
+        except KeyError as error:
+            reraise_interruption(error)
             return False
         return True
 
     def _serve(self, work: _Work | None) -> None:
         inbox: queue.SimpleQueue[_Work | None] = queue.SimpleQueue()
-        while work:
-            run, ended = work
-            try:
-                run()
-            finally:
-                ended()
+        while work is not None:
+            if claimed := work.pop("unclaimed", None):
+                run, ended = claimed
+                try:
+                    run()
+                finally:
+                    ended()
             if self._is_closed:
                 return
             self._idle[inbox] = True

@@ -3,9 +3,10 @@
 import os
 import ssl
 import threading
-from contextlib import suppress
 from dataclasses import dataclass
 from typing import TypeAlias
+
+from ._interruptions import SuppressOwn, reraise_interruption
 
 Authority: TypeAlias = str | os.PathLike[str] | ssl.SSLContext | None
 
@@ -20,7 +21,8 @@ class AuthorityFile:
     def make_context(self) -> ssl.SSLContext:
         try:
             return ssl.create_default_context(cafile=self.path)
-        except OSError:
+        except OSError as error:
+            reraise_interruption(error)
             return ssl.create_default_context(cadata=self.content.decode("ascii", "ignore"))
 
 
@@ -41,6 +43,7 @@ def check_authority(ca: Authority) -> AuthorityFile | ssl.SSLContext | None:
     try:
         return _read_file(os.path.abspath(ca)) if ca else None
     except OSError as error:
+        reraise_interruption(error)
         raise ValueError(f"cannot read the certificate authority {ca}: {error}") from error
 
 
@@ -60,7 +63,7 @@ class Trust:
 
     def reload(self, refusing: ssl.SSLContext) -> bool:
         """Reads the file again after a context has refused a certificate. Returns whether the next context is another one."""
-        with self._mutex, suppress(OSError):
+        with self._mutex, SuppressOwn(OSError):
             if self._file and self._context is refusing and (present := _read_file(self._file.path)) != self._file:
                 self._file, self._context = present, None
         return self._context is not refusing

@@ -18,6 +18,7 @@ from contextlib import ExitStack, closing, suppress
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from ._interruptions import SuppressOwn
 from ._sync import Client
 
 if TYPE_CHECKING:
@@ -114,14 +115,14 @@ def _free_ports() -> tuple[int, int]:
 
 
 def _accepts(port: int) -> bool:
-    with suppress(OSError), socket.create_connection((_HOST, port), timeout=1):
+    with SuppressOwn(OSError), socket.create_connection((_HOST, port), timeout=1):
         return True
     return False
 
 
 def _serves(port: int, token: str) -> bool:
     """Reads keys, which needs the ring, and with a token that only this cluster's gateway accepts."""
-    with suppress(OSError, http.client.HTTPException), closing(http.client.HTTPConnection(_HOST, port, timeout=5)) as connection:
+    with SuppressOwn(OSError, http.client.HTTPException), closing(http.client.HTTPConnection(_HOST, port, timeout=5)) as connection:
         connection.request("GET", "/kv?limit=1", headers={"Authorization": f"Bearer {token}"})
         return connection.getresponse().status == 200
     return False

@@ -5,6 +5,8 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from urllib.parse import parse_qsl, unquote, urlsplit
 
+from .._interruptions import reraise_interruption
+
 PORT_DEFAULT = 8080
 NAMESPACE_DEFAULT = "celery"
 # Stormo's 200 bytes, less the longest suffix.
@@ -94,7 +96,8 @@ def _parse_url(url: str) -> Address:
     try:
         parts = urlsplit(url)
         port = parts.port
-    except ValueError:
+    except ValueError as error:
+        reraise_interruption(error)
         raise ValueError(f"the URL's host or port is invalid: expected {_FORM}") from None
     token, options = unquote(parts.password or ""), dict(parse_qsl(parts.query))
     return address_of(parts.scheme, parts.hostname, port, parts.username, token, unquote(parts.path), options)

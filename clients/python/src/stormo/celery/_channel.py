@@ -9,6 +9,7 @@ from functools import partial
 from typing import Any
 
 from .. import Message, OutcomeUnknown, Unavailable
+from .._interruptions import reraise_interruption
 from . import _envelopes, _revocations
 from ._broadcasts import is_command_exchange, is_event_exchange, is_reply_exchange, log_of
 from ._consumer import Consumer
@@ -258,6 +259,7 @@ class Channel(virtual.Channel):  # type: ignore[misc, unused-ignore]
         try:
             message = self.Message(_envelopes.decode(received.data, tag, is_redelivered=received.attempt > 1), channel=self)
         except (ValueError, TypeError, AttributeError) as error:
+            reraise_interruption(error)
             log.error("The message %s of %s becomes a dead letter: %s", received.id, received.queue, error)
             self._started_consumer().settle(tag, "reject", str(error))
             return None
@@ -278,6 +280,7 @@ class Channel(virtual.Channel):  # type: ignore[misc, unused-ignore]
                 kind, [(key, queue) for key in subscription.routing_keys], message.delivery_info["routing_key"] or ""
             )
         except (ValueError, TypeError, AttributeError, KeyError) as error:
+            reraise_interruption(error)
             log.error("A broadcast to %s is skipped: %s", queue, error)
             return False
         if is_bound:

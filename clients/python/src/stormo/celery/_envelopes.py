@@ -4,6 +4,7 @@ import json as plain_json
 from datetime import datetime, timezone
 from typing import Any, TypeAlias
 
+from .._interruptions import reraise_interruption
 from ._libraries import json, maybe_iso8601, maybe_make_aware
 
 Envelope: TypeAlias = dict[str, Any]
@@ -24,6 +25,7 @@ def decode(data: bytes, tag: str, *, is_redelivered: bool = False) -> Envelope:
         if not isinstance(envelope["headers"], dict):
             raise TypeError("its headers are not an object")
     except (ValueError, LookupError, TypeError, RecursionError) as error:
+        reraise_interruption(error)
         raise ValueError(f"the record is not a message of Celery: {error!r}") from error
     return envelope
 
@@ -34,6 +36,7 @@ def due_time(envelope: Envelope) -> datetime | None:
         return None
     try:
         due: datetime = maybe_make_aware(maybe_iso8601(text))
-    except (ValueError, TypeError, OverflowError):
+    except (ValueError, TypeError, OverflowError) as error:
+        reraise_interruption(error)
         return None
     return due if due > datetime.now(timezone.utc) else None

@@ -10,6 +10,7 @@ from contextlib import suppress
 from functools import partial
 
 from .. import Client, Denied, Put
+from .._interruptions import reraise_interruption
 from ._address import Address
 from ._envelopes import Envelope
 from ._libraries import json, worker_state
@@ -44,7 +45,8 @@ def record(address: Address, client: Client, envelope: Envelope) -> None:
         if command["method"] != "revoke" or command.get("destination") or command.get("pattern"):
             return
         ids = command["arguments"]["task_id"]
-    except (ValueError, LookupError, TypeError):
+    except (ValueError, LookupError, TypeError) as error:
+        reraise_interruption(error)
         return
     latest, now = persist(lambda: client.get(address.key("latest-due"))), time.time()
     ttl = min(max(latest.value - now if latest else 0, MARGIN) + MARGIN, TTL_MAX)
