@@ -24,6 +24,7 @@ from . import (
     _watches,
     _working,
 )
+from ._arguments import name_wrong_arguments, start_source
 from ._async_pool import Connection, Pool, wake
 from ._effects import Abandoned, Await, Close, Closing, Emit, Plan, Promise, Read, Runner, Send, Source, Wait
 from ._http import AnyPlan, Done
@@ -230,11 +231,15 @@ def _call(
 
     async def method(self: "AsyncClient", /, *args: P.args, **kwargs: P.kwargs) -> T:
         shell = self._shells.get()
-        if has_span and (tracer := _tracing.active_tracer()):
-            plan = tracer.trace_call(shell.session, operation, args, kwargs)
-        else:
-            plan = operation(shell.session, *args, **kwargs)
-        result: T = (await shell.advance(plan)).result
+        try:
+            if has_span and (tracer := _tracing.active_tracer()):
+                plan = tracer.trace_call(shell.session, operation, args, kwargs)
+            else:
+                plan = operation(shell.session, *args, **kwargs)
+            result: T = (await shell.advance(plan)).result
+        except Exception as error:
+            name_wrong_arguments(error, operation, args, kwargs)
+            raise
         return result
 
     return _http.describe_like(method, operation)
@@ -244,7 +249,7 @@ def _iterator(
     operation: Callable[Concatenate[Session, P], Source[T]],
 ) -> Callable[Concatenate["AsyncClient", P], AsyncGenerator[T, None]]:
     def method(self: "AsyncClient", /, *args: P.args, **kwargs: P.kwargs) -> AsyncGenerator[T, None]:
-        return self._shell.items(operation(_tracing.in_current_span(self._shell.session), *args, **kwargs))
+        return self._shell.items(start_source(operation, _tracing.in_current_span(self._shell.session), args, kwargs))
 
     return _http.describe_like(method, operation)
 
@@ -253,7 +258,7 @@ def _iterable(
     operation: Callable[Concatenate[Session, P], Source[T]],
 ) -> Callable[Concatenate["AsyncClient", P], AsyncIterable[T]]:
     def method(self: "AsyncClient", /, *args: P.args, **kwargs: P.kwargs) -> AsyncIterable[T]:
-        return _Loops(lambda: self._shell.items(operation(self._shell.session, *args, **kwargs)))
+        return _Loops(lambda: self._shell.items(start_source(operation, self._shell.session, args, kwargs)))
 
     return _http.describe_like(method, operation)
 
@@ -273,8 +278,12 @@ class AsyncClient:
     def __init__(
         self, gateways: str | Sequence[str], *, token: str | None = None, ca: Authority = None, timeout: float = 30
     ) -> None:
-        authority = check_authority(ca)
-        self._shells = _process.PerProcess(lambda: _Shell(gateways, token, Trust(authority), timeout))
+        try:
+            authority = check_authority(ca)
+            self._shells = _process.PerProcess(lambda: _Shell(gateways, token, Trust(authority), timeout))
+        except Exception as error:
+            name_wrong_arguments(error, AsyncClient.__init__, [gateways], {"token": token, "ca": ca, "timeout": timeout})
+            raise
 
     @property
     def _shell(self) -> _Shell:

@@ -25,6 +25,7 @@ from . import (
     _watches,
     _working,
 )
+from ._arguments import name_wrong_arguments, start_source
 from ._effects import Abandoned, Await, Close, Closing, Emit, Plan, Promise, Read, Runner, Send, Source, Wait
 from ._errors import ClientClosed
 from ._http import AnyPlan, Done
@@ -151,11 +152,15 @@ def _call(operation: Callable[Concatenate[Session, P], Plan[T]]) -> Callable[Con
 
     def method(self: "Client", /, *args: P.args, **kwargs: P.kwargs) -> T:
         shell = self._shells.get()
-        if has_span and (tracer := _tracing.active_tracer()):
-            plan = tracer.trace_call(shell.session, operation, args, kwargs)
-        else:
-            plan = operation(shell.session, *args, **kwargs)
-        result: T = shell.advance(plan).result
+        try:
+            if has_span and (tracer := _tracing.active_tracer()):
+                plan = tracer.trace_call(shell.session, operation, args, kwargs)
+            else:
+                plan = operation(shell.session, *args, **kwargs)
+            result: T = shell.advance(plan).result
+        except Exception as error:
+            name_wrong_arguments(error, operation, args, kwargs)
+            raise
         return result
 
     return _http.describe_like(method, operation)
@@ -165,14 +170,14 @@ def _iterator(
     operation: Callable[Concatenate[Session, P], Source[T]],
 ) -> Callable[Concatenate["Client", P], Generator[T, None, None]]:
     def method(self: "Client", /, *args: P.args, **kwargs: P.kwargs) -> Generator[T, None, None]:
-        return self._shell.items(operation(_tracing.in_current_span(self._shell.session), *args, **kwargs))
+        return self._shell.items(start_source(operation, _tracing.in_current_span(self._shell.session), args, kwargs))
 
     return _http.describe_like(method, operation)
 
 
 def _iterable(operation: Callable[Concatenate[Session, P], Source[T]]) -> Callable[Concatenate["Client", P], Iterable[T]]:
     def method(self: "Client", /, *args: P.args, **kwargs: P.kwargs) -> Iterable[T]:
-        return _Loops(lambda: self._shell.items(operation(self._shell.session, *args, **kwargs)))
+        return _Loops(lambda: self._shell.items(start_source(operation, self._shell.session, args, kwargs)))
 
     return _http.describe_like(method, operation)
 
@@ -194,8 +199,12 @@ class Client:
     def __init__(
         self, gateways: str | Sequence[str], *, token: str | None = None, ca: Authority = None, timeout: float = 30
     ) -> None:
-        authority = check_authority(ca)
-        self._shells = _process.PerProcess(lambda: _Shell(gateways, token, Trust(authority), timeout))
+        try:
+            authority = check_authority(ca)
+            self._shells = _process.PerProcess(lambda: _Shell(gateways, token, Trust(authority), timeout))
+        except Exception as error:
+            name_wrong_arguments(error, Client.__init__, [gateways], {"token": token, "ca": ca, "timeout": timeout})
+            raise
 
     @property
     def _shell(self) -> _Shell:
