@@ -22,6 +22,9 @@ package struct MembershipConfiguration: Hashable, Sendable {
     /// The local health score stays at or below this; probe times are multiplied by the score plus 1, so a node that
     /// doubts itself probes up to this many times slower.
     package var localHealthMax = 8
+    /// Up to this many present members, each one repeats its open suspicions to all others once per probe timeout. The messages
+    /// grow with the square of the members, and news has many paths in a larger cluster.
+    package var repeatingMembersMax = 32
 
     /// News leaves at once, and again after each of these intervals while there is any left to repeat.
     package var gossipIntervalMs: UInt64 = 50

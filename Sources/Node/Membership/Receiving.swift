@@ -23,6 +23,7 @@ extension Swim {
         let incarnation = local.incarnation
         notifyIfForgotten(sender)
         merge(MembershipUpdate(state: .alive, identity: sender, source: sender.id))
+        correctAccusations(in: message)
         for update in message.updates { merge(update, isDoubtful: isDoubtfulDeath(update, in: message)) }
 
         guard !answer(message) else { return }
@@ -34,11 +35,14 @@ extension Swim {
     }
 
     /// A full state may be old, as after a healed partition. A sender whose own verdict arrives before its suspicion, or just
-    /// after it, may reach so few members that the suspect has had no chance to refute.
+    /// after it, may reach so few members that the suspect has had no chance to refute. Where suspicions are repeated to all, the same
+    /// holds for a verdict that is passed on.
     private func isDoubtfulDeath(_ claim: MembershipUpdate, in message: MembershipMessage) -> Bool {
         guard claim.state == .dead else { return false }
         if case .state = message.content { return true }
-        guard claim.source == message.sender.id, let member = table[claim.identity.id] else { return false }
+        guard claim.source == message.sender.id || repeatsSuspicions, let member = table[claim.identity.id],
+            !GossipMutation.suddenVerdictBelieved.isOn
+        else { return false }
         return member.state == .alive || nowMs < member.sinceMs + configuration.gossipIntervalMs
     }
 

@@ -10,6 +10,8 @@ struct Suspicion: Sendable {
     var lengthMaxMs: UInt64?
     /// When the suspect is asked again; never when the suspicion is hearsay.
     var remindAtMs = UInt64.max
+    /// When all members hear of it again; never in a large cluster.
+    var repeatAtMs: UInt64
     private var startMs: UInt64
     /// The deadline of a member that is only silent.
     private var silenceEndMs: UInt64
@@ -22,6 +24,7 @@ struct Suspicion: Sendable {
     init(of id: NodeID, by accuser: NodeID, members: Int, configuration: MembershipConfiguration, nowMs: UInt64) {
         self.id = id
         startMs = nowMs
+        repeatAtMs = members <= configuration.repeatingMembersMax ? nowMs + configuration.probeTimeoutMs : .max
         needed = configuration.confirmationsNeeded(members: members)
         minMs = configuration.suspicionMinMs(members: members)
         maxMs = configuration.suspicionMaxMs(members: members)
@@ -29,7 +32,7 @@ struct Suspicion: Sendable {
         silenceEndMs = nowMs + maxMs
     }
 
-    var nextMs: UInt64 { min(deadlineMs, remindAtMs) }
+    var nextMs: UInt64 { min(deadlineMs, remindAtMs, repeatAtMs) }
 
     /// Counts an accuser.
     ///

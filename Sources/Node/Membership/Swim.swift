@@ -191,6 +191,7 @@ package struct Swim: Sendable {
         remindSuspects()
         shortenSuspicionOfStopped()
         declareUnrefutedDead()
+        repeatSuspicions()
         if nowMs >= nextProbeMs {
             nextProbeMs = nowMs + configuration.probeIntervalMs * health.factor
             probeNext()

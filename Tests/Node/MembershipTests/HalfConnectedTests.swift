@@ -72,9 +72,12 @@ import Wire
         #expect(network.state(of: 2, at: 0) == .dead)
     }
 
-    @Test func `a verdict holds when another member passes it on`() {
-        let network = cluster(4, seed: 5)
+    @Test(arguments: [(3, MemberState.dead), (4, .suspect)])
+    func `a sudden verdict that is passed on holds only in a large cluster`(smallMax: Int, expected: MemberState) {
+        var configuration = MembershipConfiguration()
+        configuration.repeatingMembersMax = smallMax
+        let network = cluster(4, seed: 5, configuration: configuration)
         report(.dead, by: 3, source: 4, in: network)
-        #expect(network.state(of: 2, at: 0) == .dead)
+        #expect(network.state(of: 2, at: 0) == expected)
     }
 }

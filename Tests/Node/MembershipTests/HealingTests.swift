@@ -147,7 +147,10 @@ import Wire
     }
 
     @Test func evenAFalseDeathIsRefuted() {
-        let network = cluster(5, seed: 10)
+        // Only a large cluster believes a verdict that no suspicion came before.
+        var configuration = MembershipConfiguration()
+        configuration.repeatingMembersMax = 4
+        let network = cluster(5, seed: 10, configuration: configuration)
         let victim = network.nodes[3].swim.local
         let rumour = MembershipMessage(
             sender: network.nodes[1].swim.local, content: .gossip,
