@@ -50,6 +50,10 @@ final class MembershipNetwork {
 
     /// Whether the members with even and those with odd numbers cannot reach each other.
     var isSplit = false
+    /// Whether the messages from one member to another are lost.
+    var isCut: (_ from: Int, _ to: Int) -> Bool = { _, _ in false }
+    /// Hears of each change in a member's table.
+    var onChange: (_ at: Int, MembershipMember) -> Void = { _, _ in }
     /// The member whose death is being waited for, and how many know of it.
     private(set) var watched: Int?
     private(set) var knowing = 0
@@ -105,6 +109,12 @@ final class MembershipNetwork {
         for other in places.indices where places[other].isUp {
             give(.disconnected(NodeID(UInt64(index + 1))), to: other)
         }
+    }
+
+    /// Both members notice that their connection has ended.
+    func disconnect(_ a: Int, _ b: Int) {
+        give(.disconnected(b.nodeID), to: a)
+        give(.disconnected(a.nodeID), to: b)
     }
 
     /// Starts a stopped member again.
@@ -191,6 +201,7 @@ final class MembershipNetwork {
             case .send(let address, let bytes): send(bytes, from: index, to: address)
             case .changed(let member, let previous):
                 changed(member, from: previous, at: index, isDeclared: hasDeclared)
+                onChange(index, member)
             case .wakeAt(let atMs):
                 places[index].wakeAtMs = atMs
                 scheduleWake(index, atMs)
@@ -203,9 +214,9 @@ final class MembershipNetwork {
         counted.messages += 1
         counted.bytes += UInt64(bytes.count + FrameHeader.size)
         let draw = random.next()
-        guard draw % 1_000 >= lossPerMille, let place = place(address), !(isSplit && (place - index) % 2 != 0) else {
-            return
-        }
+        guard draw % 1_000 >= lossPerMille, let place = place(address), !(isSplit && (place - index) % 2 != 0),
+            !isCut(index, place)
+        else { return }
         let span = Self.latencyMs.upperBound - Self.latencyMs.lowerBound + 1
         let latencyMs = Self.latencyMs.lowerBound + (draw >> 32) % span
         schedule(

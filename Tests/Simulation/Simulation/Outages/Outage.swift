@@ -6,17 +6,18 @@ struct Outage {
     let cuts: [(Int, Int)]
     /// By node: the bits of the running nodes that it reaches, its own included.
     private var neighbours: [Int]
-    /// By node: the bits of the nodes that it reaches through others too.
-    private var components: [Int] = []
     /// The sets of nodes that all reach each other, as bits.
     private var cliques: [Int] = []
 
-    init(nodes count: Int, _ dice: inout Dice) {
+    /// Whether a seed only stops one node. Nothing then keeps the balancer from its scans, and it has many nodes to choose from.
+    static func isSingleStop(seed: UInt64) -> Bool { seed.isMultiple(of: 10) }
+
+    init(nodes count: Int, isSingleStop: Bool, _ dice: inout Dice) {
         var order = Array(0..<count)
         for index in order.indices { order.swapAt(index, dice.pick(index...count - 1)) }
         let pairs = order.indices.flatMap { a in order[(a + 1)...].map { (order[a], $0) } }
-        let kind = dice.pick(0...3)
-        stopped = order.suffix(kind == 0 ? dice.pick(2...count / 2) : dice.pick(0...1))
+        let kind = isSingleStop ? 0 : dice.pick(0...3)
+        stopped = order.suffix(isSingleStop ? 1 : kind == 0 ? dice.pick(2...count / 2) : dice.pick(0...1))
         switch kind {
         case 0: cuts = []
         case 1: cuts = Array(pairs.prefix(count - 1).dropFirst(dice.pick(1...2)))
@@ -28,11 +29,6 @@ struct Outage {
         for (a, b) in cuts + stopped.flatMap({ node in order.map { (node, $0) } }) {
             neighbours[a] &= ~(1 << b)
             neighbours[b] &= ~(1 << a)
-        }
-        components = neighbours.map { [neighbours] direct in
-            var reached = direct
-            for _ in order { for node in order where reached & 1 << node != 0 { reached |= neighbours[node] } }
-            return reached
         }
         cliques = (1..<1 << count).filter { [neighbours] bits in
             order.allSatisfy { bits & 1 << $0 == 0 || neighbours[$0] & bits == bits }
@@ -56,8 +52,11 @@ struct Outage {
         2 * set.count { bits & 1 << $0.index != 0 } > set.count
     }
 
-    /// Whether gossip, which any node passes on, gets from one node to another.
-    func connects(_ a: Int, _ b: Int) -> Bool {
-        components[a] & 1 << b != 0
+    /// Whether a node has lost its link to a running one, with which it still has a neighbour in common.
+    func hasCut(at node: Int) -> Bool {
+        neighbours.indices.contains { !links(node, $0) && neighbours[node] & neighbours[$0] != 0 }
     }
+
+    /// Whether both nodes run, and their link works.
+    func links(_ a: Int, _ b: Int) -> Bool { neighbours[a] & 1 << b != 0 }
 }

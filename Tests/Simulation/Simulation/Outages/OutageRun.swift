@@ -3,7 +3,7 @@ import QueueCore
 import Wire
 
 /// Five to twelve nodes lose some nodes or links. A request must succeed within five seconds if the majorities of its data reach
-/// each other, and elections and in-sync sets must then come to rest.
+/// each other. Elections, in-sync sets and moves must then come to rest, and no node may hold another dead that it reaches.
 final class OutageRun {
     /// A client's call. It tries the nodes in turn, as `StormoClient` and the packages do together.
     private struct Call {
@@ -20,40 +20,49 @@ final class OutageRun {
     /// How long a connection outlives its link.
     private static let connectionMs: UInt64 = 2_000
     private static let deadlineMs: UInt64 = 5_000
+    /// The nodes and their gossip advance in turns of this length.
+    private static let turnMs: UInt64 = 10
 
+    private let seed: UInt64
     private var dice: Dice
     private let scene: TransactionCluster
     private let outage: Outage
     private var topics: [TopicInfo] = []
-    private var hasBegun = false
+    /// Set once the outage has begun.
+    private var gossip: OutageGossip?
     private var cluster: VirtualCluster { scene.cluster }
 
     init(seed: UInt64) {
+        self.seed = seed
         dice = Dice(seed: seed, 0)
         var limits = CoreLimits()
         (limits.virtualNodes, limits.partitions.preferredPrimaryMs) = (4, 3_000)
-        limits.topics.balanceIntervalMs = 0
+        // The first look comes when the nodes know of the outage, so the replicas that it spares are those of the topics' creation.
+        limits.topics.balanceIntervalMs = 6_000
         let count = dice.pick(5...12)
         scene = TransactionCluster(nodes: count, seed: seed, limits: limits, zones: dice.chance(0.3) ? 3 : 1)
-        outage = Outage(nodes: count, &dice)
+        outage = Outage(nodes: count, isSingleStop: Outage.isSingleStop(seed: seed), &dice)
         scene.cluster.features = .known
         scene.cluster.skipsIdleTicks = true
     }
 
     func run(isTracing: Bool) -> RunResult {
         let failure = play(isTracing: isTracing)
+        gossip?.isolateUntilVerdict(running[dice.pick(0...running.count - 1)])
+        let failures = [failure, gossip?.failure].compactMap(\.self)
         let shape =
             "of \(cluster.virtualNodes.count) nodes, \(outage.stopped.map { $0 + 1 }) stop and "
             + "\(outage.cuts.map { "\($0 + 1)-\($1 + 1)" }.joined(separator: " ")) are cut"
         return RunResult(
-            failures: failure.map { [Failure(check: $0.check, detail: "\($0.detail); \(shape)")] } ?? [],
+            failures: failures.map { Failure(check: $0.check, detail: "\($0.detail); \(shape)") },
             digest: cluster.answersDigest, trace: cluster.trace)
     }
 
     private func play(isTracing: Bool) -> Failure? {
+        let partitionsMax = Outage.isSingleStop(seed: seed) ? 8 : 3
         for number in 0..<5 {
             let settings = TopicConfiguration(
-                partitions: UInt32(dice.pick(1...3)), replicationFactor: dice.chance(0.2) ? 5 : 3)
+                partitions: UInt32(dice.pick(1...partitionsMax)), replicationFactor: dice.chance(0.2) ? 5 : 3)
             guard
                 case .topics(let made)? = scene.ask(
                     .createTopic(CreateTopic(name: "t\(number)", configuration: settings)))
@@ -70,15 +79,32 @@ final class OutageRun {
         if let failure = complete(calls(where: outage.spares), withinMs: Self.deadlineMs - Self.connectionMs) {
             return failure
         }
-        cluster.run(forMs: 3 * cluster.limits.partitions.resignPauseMs)
+        pass(ms: 3 * cluster.limits.partitions.resignPauseMs)
         let settled = changes
-        cluster.run(forMs: 2 * cluster.limits.partitions.resignPauseMs)
+        pass(ms: 2 * cluster.limits.partitions.resignPauseMs)
         guard changes == settled else {
             return Failure(
-                check: "rest", detail: "\(changes - settled) elections and changes of sets follow the outage")
+                check: "rest", detail: "\(changes - settled) elections, changes of sets and moves follow the outage")
         }
         return complete(calls(where: outage.spares), withinMs: cluster.limits.operationTimeoutMs / 2)
-            ?? fireDelayedRecords()
+            ?? fireDelayedRecords() ?? checkMoves()
+    }
+
+    /// A replica across a cut link may be unable to catch up, or to form a majority with the others.
+    private func checkMoves() -> Failure? {
+        for topic in topics {
+            for partition in topic.partitions {
+                let key = PartitionConfiguration.key(PartitionID(topic: topic.id, index: partition.index))
+                let wanted = cluster.stores.compactMap { PartitionConfiguration(in: $0.registers[key]?.accepted?.cell) }
+                    .flatMap(\.wanted)
+                if let node = wanted.first(where: { !partition.replicas.contains($0) && outage.hasCut(at: $0.index) }) {
+                    return Failure(
+                        check: "moves",
+                        detail: "\(topic.name)/\(partition.index) moves to n\(node.index + 1), which has a cut link")
+                }
+            }
+        }
+        return nil
     }
 
     /// Stores a due record for each partition whose data the outage spares, and waits until the nodes have fired them all.
@@ -107,7 +133,7 @@ final class OutageRun {
             }
         }
         if let failure = complete(waiting.map(\.call), withinMs: Self.deadlineMs) { return failure }
-        cluster.run(forMs: Self.deadlineMs) {
+        pass(ms: Self.deadlineMs) {
             waiting.removeAll { key, _ in
                 cluster.stores.contains { store in
                     store.registers[key]?.accepted.map { $0.cell.content == .tombstone && $0.cell.intent == nil }
@@ -125,34 +151,32 @@ final class OutageRun {
 
     private var running: [Int] { cluster.virtualNodes.indices.filter { cluster.virtualNodes[$0].isUp } }
 
-    /// Clients avoid a node that gossip has parted from a group of most nodes.
-    private func isDoubted(_ node: Int) -> Bool {
-        let all = cluster.virtualNodes.indices
-        return hasBegun
-            && running.contains { other in
-                !outage.connects(other, node) && 2 * all.count { outage.connects(other, $0) } > all.count
-            }
-    }
-
     private var changes: UInt64 {
-        cluster.nodes.compactMap { $0?.counters }.reduce(0) { $0 + $1[.electionsWon] + $1[.inSyncChanges] }
+        cluster.nodes.compactMap { $0?.counters }.reduce(0) {
+            $0 + $1[.electionsWon] + $1[.inSyncChanges] + $1[.partitionTargetsSet]
+        }
     }
 
     private func beginOutage() {
-        hasBegun = true
         for node in outage.stopped { cluster.crash(node) }
         for (a, b) in outage.cuts {
             cluster.cut(a, b)
             cluster.cut(b, a)
         }
-        cluster.run(forMs: Self.connectionMs / 2)
-        for listener in running {
-            for node in cluster.virtualNodes.indices where !outage.connects(listener, node) {
-                cluster.announce(node, .dead, to: listener)
-            }
+        gossip = OutageGossip(of: cluster, in: outage, seed: seed)
+        pass(ms: Self.connectionMs)
+        for (a, b) in outage.cuts {
+            cluster.disconnect(a, b)
+            if !outage.stopped.contains(a), !outage.stopped.contains(b) { gossip?.disconnect(a, b) }
         }
-        cluster.run(forMs: Self.connectionMs / 2)
-        for (a, b) in outage.cuts { cluster.disconnect(a, b) }
+    }
+
+    private func pass(ms: UInt64, until isDone: () -> Bool = { false }) {
+        let endMs = cluster.nowMs + ms
+        while cluster.nowMs < endMs, !isDone() {
+            cluster.run(forMs: Self.turnMs)
+            gossip?.run(forMs: Self.turnMs)
+        }
     }
 
     /// Puts, a publish and a transaction for each partition, as far as the replica sets of their data pass a test.
@@ -221,7 +245,7 @@ final class OutageRun {
                 guard let response = responses[request] else { return call }
                 return advance(call, after: response)
             }
-            cluster.run(forMs: 10)
+            pass(ms: Self.turnMs)
         }
         return nil
     }
@@ -245,8 +269,8 @@ final class OutageRun {
         default: call.lastResponse = response
         }
         let message = call.partition.map { Message.describeTopics(DescribeTopics(name: $0.topic)) } ?? call.message
-        let trusted = call.nodes.filter { !isDoubted($0) }
-        let nodes = trusted.isEmpty ? call.nodes : trusted
+        let doubted = gossip?.doubted ?? []
+        let nodes = call.nodes.filter { !doubted.contains($0) } + call.nodes.filter(doubted.contains)
         call.request = scene.send(message, to: nodes[call.turn % nodes.count])
         call.turn += 1
         return call
