@@ -6,5 +6,7 @@ package enum LinkMutation: String, BreakableRule {
     case strandedPrimaryStays, cutsUnreported, takesOverWithoutReach, handsOverAcrossCut
     // Requests.
     case lostRegisterHidesTopic, coordinatorWaitsAcrossCut, holdsAtStrandedReplica, proposesWithoutQuorum
-    case timerWaitsAcrossCut
+    case timerWaitsAcrossCut, timerPassedDespitePeer
+    // The balancer.
+    case levelsOntoDeadNode, levelsAcrossCut
 }

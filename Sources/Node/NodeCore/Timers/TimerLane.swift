@@ -244,7 +244,8 @@ struct TimerLane {
     private static func isOutOfReach(_ key: Key, _ cell: Cell, _ context: NodeContext) -> Bool {
         guard context.hasLostPeers else { return false }
         let keys = DueTimer(key, cell)?.keys ?? [key]
-        return keys.contains(where: context.isOutOfReach) && context.detour(to: keys) == nil
+        return keys.contains(where: context.isOutOfReach)
+            && (context.detour(to: keys) == nil || LinkMutation.timerPassedDespitePeer.isOn)
     }
 
     private func horizonMs(_ context: NodeContext) -> UInt64 {

@@ -129,7 +129,9 @@ extension TopicAdmin {
         let leaderless = found.filter { $0.configuration.epoch == 0 || context.cannotLead($0.configuration.primary) }
         for entry in leaderless { context.post(.callForPrimary(entry.id, entry.configuration)) }
         let plan = PartitionPlacement.plan(
-            for: present, over: places(context), isDead: context.isDead, hasCuts: context.links.hasCuts)
+            for: present, over: places(context),
+            isDead: { context.isDead($0) && !LinkMutation.levelsOntoDeadNode.isOn },
+            hasCuts: { context.links.hasCuts(at: $0) && !LinkMutation.levelsAcrossCut.isOn })
         let changes = Dictionary(plan.changes) { first, _ in first }
         let planned = found.compactMap { entry in
             changes[entry.id].map { MoveQueue.Move(partition: entry, replicas: $0) }

@@ -1,4 +1,5 @@
 package import Claims
+package import Membership
 package import NodeCore
 package import QueueCore
 package import Wire
@@ -13,11 +14,13 @@ package enum Mutant: CaseIterable, Sendable {
     case recovery(RecoveryMutation)
     case claim(ClaimMutation)
     case link(LinkMutation)
+    case gossip(GossipMutation)
 
     package static let allCases: [Mutant] =
         Mutation.allCases.map(node) + QueueMutation.allCases.map(queue) + TransactionMutation.allCases.map(transaction)
         + TimerMutation.allCases.map(timer) + RetryMutation.allCases.map(retry)
         + RecoveryMutation.allCases.map(recovery) + ClaimMutation.allCases.map(claim) + LinkMutation.allCases.map(link)
+        + GossipMutation.allCases.map(gossip)
 
     package var name: String {
         switch self {
@@ -28,6 +31,7 @@ package enum Mutant: CaseIterable, Sendable {
         case .retry(let mutation): mutation.rawValue
         case .recovery(let mutation): mutation.rawValue
         case .link(let mutation): mutation.rawValue
+        case .gossip(let mutation): mutation.rawValue
         case .claim(let mutation): mutation.rawValue
         }
     }

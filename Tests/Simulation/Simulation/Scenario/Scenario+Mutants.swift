@@ -43,6 +43,7 @@ extension Scenario {
         case .node(.distantWithoutComparing), .node(.distantNodeReturnsAtOnce): clusterDrill == .varyingDistances
         case .node(.copyWithoutFloor): clusterDrill == .movedPromises
         case .node(.olderNodeCopiesWithoutFloor): clusterDrill == .olderOwners
+        case .link(.levelsOntoDeadNode): Outage.isSingleStop(seed: seed)
         case .transaction(let mutation): transactions.map { suits(mutation, $0) } ?? false
         default: true
         }

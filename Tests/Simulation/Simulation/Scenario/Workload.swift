@@ -40,7 +40,7 @@ package enum Workload: CaseIterable, Sendable {
         case .queue: self = .queues
         case .transaction: self = .transactions
         case .retry: self = .retries
-        case .link: self = .outages
+        case .link, .gossip: self = .outages
         case .claim: self = .claims
         case .recovery(.minimumNeverRises), .recovery(.minimumNeverFalls), .recovery(.minimumRisesBeforeCopy),
             .recovery(.alterationUnannounced):
