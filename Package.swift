@@ -244,8 +244,9 @@ let package = Package(
         .systemLibrary(name: "CMosquitto", path: "Sources/Agents/CMosquitto", providers: [.apt(["libmosquitto-dev"])]),
 
         // The commands that name no application. They compile beside the applications.
+        .systemLibrary(name: "CLinux", path: "Sources/Stormo/CLinux"),
         library(
-            "Commands", "Stormo/Commands", ofCommands + ["Diagnosis", "Gateway", "Telemetry", "WireProbe"]),
+            "Commands", "Stormo/Commands", ofCommands + ["CLinux", "Diagnosis", "Gateway", "Telemetry", "WireProbe"]),
         library(
             "Backup", "Stormo/Backup",
             ofCommands + ["Certificates", "Diagnosis", "Telemetry", "Gateway", "NodeCore", "NodeStorage", "QueueCore"]),

@@ -19,10 +19,11 @@ from kit import eventually
 
 COMMAND = """
 job=$(tr -d '"')
-log() { echo "$1 $job $STORMO_MESSAGE_ATTEMPT $PPID $$" >> "$0/events"; }
+read -r _ _ _ worker _ < /proc/$PPID/stat
+log() { echo "$1 $job $STORMO_MESSAGE_ATTEMPT $worker $$" >> "$0/events"; }
 log begin
 case $job in *hold*) until [ -e "$0/$job" ]; do sleep 0.1; done;; esac
-case $job in *block*) sleep 0.25;; *die*) kill -KILL $PPID; exit;; esac
+case $job in *block*) sleep 0.25;; *die*) kill -KILL $worker; exit;; esac
 log end
 case $job in *fail*) exit 1;; esac
 """
@@ -185,9 +186,9 @@ def test_the_jobs_of_one_crash_run_side_by_side(scene):
 @pytest.mark.parametrize("scene", [("command", "shared")], ids="-".join, indirect=True)
 @pytest.mark.parametrize("size", [2, 65_537, 1_000_000])
 def test_a_command_reads_its_whole_job_after_the_death_of_its_worker(size, scene):
-    """The reader leaves the command's process group, which is stopped with the worker."""
+    """The reader leaves the command's session, so it is not stopped with the worker."""
     scene.create("x" * (size - 2), key="one")
-    command = """setsid --fork --wait sh -c 'kill -KILL $1; wc -c > "$0"' "$0" $PPID"""
+    command = """read -r _ _ _ worker _ < /proc/$PPID/stat; setsid --fork --wait sh -c 'kill -KILL $1; wc -c > "$0"' "$0" $worker"""
     count = scene.folder / "count"
     worker = [kit.BINARY, "queue", "work", scene.queue, "--seeds", scene.cluster.seeds, "--", "sh", "-c", command, count]
     scene.workers.append(kit.Process(worker, scene.folder / "log"))

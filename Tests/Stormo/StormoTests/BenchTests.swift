@@ -124,9 +124,11 @@ import Wire
     @Test func `process times are read behind any name`() throws {
         let stat =
             "42 (a) b (c) S 1 42 42 0 -1 4194560 100 0 0 0 150 50 0 0 20 0 8 0 1000 999424 25 18446744073709551615 1 1"
-        let times = try #require(ProcessTimes(stat: stat, ticksPerSecond: 100, pageBytes: 4_096))
+        let line = try #require(ProcessStat(Array(stat.utf8)))
+        let times = try #require(ProcessTimes(stat: line, ticksPerSecond: 100, pageBytes: 4_096))
         #expect(times.processorUs == 2_000_000)
         #expect(times.residentBytes == 25 * 4_096)
-        #expect(ProcessTimes(stat: "42 (short) S 1", ticksPerSecond: 100, pageBytes: 4_096) == nil)
+        let short = try #require(ProcessStat(Array("42 (short) S 1".utf8)))
+        #expect(ProcessTimes(stat: short, ticksPerSecond: 100, pageBytes: 4_096) == nil)
     }
 }

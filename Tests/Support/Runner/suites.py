@@ -83,9 +83,11 @@ def script_suites(program, earlier_program):
             for queue in ("shared", "owning", "ordered", "owning_ordered")
         ),
         tests_in("PythonClient/sharing", "PythonClient", "test_sharing"),
-        tests_in("PythonClient/rest", "PythonClient", f"not ({both} or test_worker_model or test_sharing or test_sweep)"),
+        tests_in("PythonClient/interruptions", "PythonClient/test_interruptions.py"),
+        tests_in("PythonClient/rest", "PythonClient", f"not ({both} or test_worker_model or test_sharing or test_interruptions or test_sweep)"),
         tests_in("RetrySweep/sample", "PythonClient/test_sweep.py", "not test_whole_sweep"),
         *(tests_in(f"RetrySweep/whole/{part}", "PythonClient/test_sweep.py", f"test_whole_sweep[{part}]", 1200) for part in range(8)),
+        tests_in("Guard", "Guard"),
         tests_in("MAVLinkBridge", "MAVLinkBridge"),
         tests_in("OrderedCopy", "OrderedCopy", seconds_max=400),
         tests_in("Recipes/go", "Recipes", "test_go_client", 400),

@@ -24,14 +24,12 @@ struct CopyCommand: Sendable {
 
     /// Runs it with the folder as `$1` and the cluster's id as `$2`. The time limit and a cancellation stop its whole process group.
     func run(on folder: String, clusterID: String) async throws {
-        let environment = sequence(first: environ) { $0 + 1 }.prefix { $0.pointee != nil }
-            .compactMap { $0.pointee.map { String(cString: $0) } }
         let group = try ChildProcess.start(
             "/bin/sh",
             arguments: [
                 "sh", "-c", (printsToErrors ? "exec >&2; " : "") + text, "sh", Files.absolute(folder), clusterID,
             ],
-            environment: environment,
+            environment: ChildProcess.environment,
             input: nil,
             output: .inherited)
         guard let exit = await Self.wait(for: group, ms: Self.runMsMax) else {

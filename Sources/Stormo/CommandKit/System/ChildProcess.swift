@@ -17,6 +17,11 @@ package enum ChildExit: Hashable, Sendable, CustomStringConvertible {
         self = signal == 0 ? .code((waitStatus >> 8) & 0xFF) : .signal(signal)
     }
 
+    /// The signal that has suspended a process; nil if `waitpid` has reported its end.
+    package static func stopSignal(waitStatus: Int32) -> Int32? {
+        waitStatus & 0xFF == 0x7F ? (waitStatus >> 8) & 0xFF : nil
+    }
+
     package var description: String {
         switch self {
         case .code(let code): "exit code \(code)"
@@ -30,7 +35,8 @@ package enum ChildProcess {
     /// The program could not be started.
     package struct StartFailure: Error, CustomStringConvertible {
         let program: String
-        let errorNumber: Int32
+        /// As in errno(3).
+        package let errorNumber: Int32
 
         /// The failure of `program` with an `errno`.
         package init(program: String, errorNumber: Int32) {
@@ -52,16 +58,25 @@ package enum ChildProcess {
         case appended(path: String)
     }
 
+    /// The environment of this process, as `NAME=VALUE`.
+    package static var environment: [String] {
+        sequence(first: environ) { $0 + 1 }.prefix { $0.pointee != nil }
+            .compactMap { $0.pointee.map { String(cString: $0) } }
+    }
+
     /// Starts the leader of a new process group. Signals other than `inherited` get their default effect.
-    /// - Parameter input: the child's standard input; nil for that of this process.
+    /// - Parameters:
+    ///   - input: the child's standard input; nil for that of this process.
+    ///   - kept: a descriptor that the child gets under the same number, although other children do not.
     package static func start(
         _ program: String, searchesPath: Bool = false, arguments: [String], environment: [String], input: Int32?,
-        output: Output, inheriting inherited: [Int32] = [], blocksSignals: Bool = false
+        output: Output, inheriting inherited: [Int32] = [], blocksSignals: Bool = false, keeping kept: Int32? = nil
     ) throws(StartFailure) -> pid_t {
         var actions = posix_spawn_file_actions_t()
         posix_spawn_file_actions_init(&actions)
         defer { posix_spawn_file_actions_destroy(&actions) }
         if let input { posix_spawn_file_actions_adddup2(&actions, input, STDIN_FILENO) }
+        if let kept { posix_spawn_file_actions_adddup2(&actions, kept, kept) }
         for standard in [STDOUT_FILENO, STDERR_FILENO] {
             switch output {
             case .inherited: break

@@ -13,17 +13,15 @@ package struct ProcessTimes: Sendable, Hashable {
 
     /// The statistics of a running process; nil when there is none of this id.
     package static func of(_ pid: Int32) -> ProcessTimes? {
-        guard let bytes = try? Files.read("/proc/\(pid)/stat", bytesMax: 16_384) else { return nil }
+        guard let stat = ProcessStat.read("\(pid)") else { return nil }
         return ProcessTimes(
-            stat: String(decoding: bytes, as: UTF8.self), ticksPerSecond: UInt64(max(1, sysconf(Int32(_SC_CLK_TCK)))),
+            stat: stat, ticksPerSecond: UInt64(max(1, sysconf(Int32(_SC_CLK_TCK)))),
             pageBytes: UInt64(max(1, sysconf(Int32(_SC_PAGESIZE)))))
     }
 
-    /// Reads the text of `/proc/PID/stat`. The name in it may hold anything, so fields count from its last bracket.
-    init?(stat: String, ticksPerSecond: UInt64, pageBytes: UInt64) {
-        guard let bracket = stat.lastIndex(of: ")") else { return nil }
+    init?(stat: ProcessStat, ticksPerSecond: UInt64, pageBytes: UInt64) {
         // Behind the name: state is field 3, so fields 14, 15 and 24 (utime, stime, rss) are at 11, 12 and 21.
-        let fields = stat[stat.index(after: bracket)...].split(separator: " ")
+        let fields = stat.fields
         guard fields.count > 21, let user = UInt64(fields[11]), let system = UInt64(fields[12]),
             let pages = UInt64(fields[21])
         else { return nil }

@@ -1,5 +1,5 @@
+import CLinux
 import CommandKit
-import Wire
 import WireTransport
 
 #if canImport(Glibc)
@@ -8,66 +8,145 @@ import WireTransport
     import Musl
 #endif
 
-/// The process that ends a ``GuardedCommand`` when its parent cannot: this program, started under another name.
+/// The parent of a ``GuardedCommand``: this program, started under another name and with every signal blocked.
 ///
-/// It reads orders from standard input, a pipe that closes when the parent dies.
-package enum CommandGuard {
-    /// The guard's only argument. It does not contain "stormo", so that killing the program by name spares the guard.
+/// It adopts the command's orphans, so every descendant stays within its reach. It exits only when none but daemons is left.
+package struct CommandGuard {
+    /// The guard's first argument. It does not contain "stormo", so that killing the program by name spares the guard.
     static let name = "command-guard"
-    /// The time between SIGTERM and SIGKILL after the parent has died, in ms, unless the deadline comes first.
-    private static let graceMs: UInt64 = 1_000
-    /// How often the guard checks whether a terminated group has ended, in ms.
+    /// How often the guard checks whether the command's leftovers have become daemons, in ms. No signal reports that.
     private static let pauseMs: UInt64 = 20
 
-    /// Kill this process group at this time of `SystemClock.monotonicMs`. Each order replaces the one before.
-    struct Order {
-        /// Far below `PIPE_BUF`, so an order is written and read whole.
-        static let byteCount = 32
-
-        let group: pid_t
-        let deadlineMs: UInt64
-
-        var bytes: [UInt8] { Array((Hex.fixed(UInt64(group)) + Hex.fixed(deadlineMs)).utf8) }
-    }
+    private let channel: GuardChannel
+    private let signals: Int32
+    private let command: pid_t
+    /// Nil once the owner has died.
+    private var owner: pid_t?
+    /// The command's process group; nil once it is empty, when its number may be given to another.
+    private var group: pid_t?
+    private var core: GuardCore
+    private var terminal: TerminalLoan
+    private var lastFound: Descendants?
 
     /// In a guard process, does the guard's work and exits. Returns at once in any other process.
     package static func runIfAsked() {
-        guard CommandLine.arguments == [name] else { return }
-        guard var order = nextOrder() else { _exit(0) }
-        while SystemClock.monotonicMs < order.deadlineMs {
-            guard hasInput(beforeMs: order.deadlineMs) else { continue }
-            guard let next = nextOrder() else {
-                terminate(order.group, beforeMs: min(order.deadlineMs, SystemClock.monotonicMs + graceMs))
-                break
-            }
-            order = next
+        let own = CommandLine.arguments
+        guard own.count == 2, own[0] == name, let descriptor = Int32(own[1]) else { return }
+        let channel = GuardChannel(descriptor: descriptor)
+        guard case .start(let arguments, let deadlineMs)? = channel.receiveOrder() else { _exit(0) }
+        // If the owner is still there after this call, it was the parent.
+        let owner = getppid()
+        guard channel.isOpen, SystemClock.monotonicMs < deadlineMs else {
+            channel.send(.ended(CommandEnd(exit: .signal(SIGKILL), cause: .stopped)))
+            _exit(0)
         }
-        kill(-order.group, SIGKILL)
+        do {
+            var running = try CommandGuard(starting: arguments, deadlineMs: deadlineMs, owner: owner, channel)
+            channel.send(.ended(running.supervise()))
+        } catch { channel.send(.notStarted(errorNumber: error.errorNumber)) }
         _exit(0)
     }
 
-    /// Nil at the end of the pipe.
-    private static func nextOrder() -> Order? {
-        var bytes = [UInt8](repeating: 0, count: Order.byteCount)
-        guard (try? Descriptor.readSome(STDIN_FILENO, into: &bytes)) == bytes.count else { return nil }
-        let text = String(decoding: bytes, as: UTF8.self)
-        // Groups 0 and 1 would mean the guard's own group and every process.
-        guard let group = Hex.number(text.prefix(16)).flatMap({ pid_t(exactly: $0) }), group > 1,
-            let deadlineMs = Hex.number(text.suffix(16))
-        else { return nil }
-        return Order(group: group, deadlineMs: deadlineMs)
+    private init(starting arguments: [String], deadlineMs: UInt64, owner: pid_t, _ channel: GuardChannel)
+        throws(ChildProcess.StartFailure)
+    {
+        let lender = getpgid(owner)
+        signals = stormo_open_signals()
+        guard signals >= 0, stormo_adopt_orphans() == 0, fcntl(channel.descriptor, F_SETFD, FD_CLOEXEC) == 0 else {
+            throw ChildProcess.StartFailure(program: arguments[0], errorNumber: errno)
+        }
+        command = try ChildProcess.start(
+            arguments[0], searchesPath: true, arguments: arguments, environment: ChildProcess.environment, input: nil,
+            output: .inherited, inheriting: EndingSignals.ignored)
+        (self.channel, self.owner, group) = (channel, owner, command)
+        core = GuardCore(deadlineMs: deadlineMs)
+        terminal = TerminalLoan(to: command, from: lender)
     }
 
-    private static func hasInput(beforeMs: UInt64) -> Bool {
-        var input = pollfd(fd: STDIN_FILENO, events: Int16(POLLIN), revents: 0)
+    private mutating func supervise() -> CommandEnd {
+        while true {
+            let hasOrder = waitForInput()
+            forwardSignals()
+            let hasChildren = collectChildren()
+            if let end = core.end, !hasChildren || !hasLeftovers() {
+                terminal.end(isLenderAlive: owner != nil)
+                return end
+            }
+            guard hasOrder else {
+                feed(.tick)
+                continue
+            }
+            let order = channel.receiveOrder()
+            if order == nil { owner = nil }
+            feed(order.map { .order($0) } ?? .ownerDied)
+        }
+    }
+
+    /// Returns whether an order, or the end of the orders, can be read.
+    private func waitForInput() -> Bool {
+        var inputs = [owner == nil ? -1 : channel.descriptor, signals].map {
+            pollfd(fd: $0, events: Int16(POLLIN), revents: 0)
+        }
+        let dueInMs = core.nextTickMs - min(core.nextTickMs, SystemClock.monotonicMs)
         // The kernel may oversleep by a thousandth of the timeout, so long waits are split.
-        return poll(&input, 1, Int32(min(10_000, beforeMs - min(beforeMs, SystemClock.monotonicMs)))) > 0
+        poll(&inputs, 2, Int32(min(dueInMs, core.end == nil ? 10_000 : Self.pauseMs)))
+        return inputs[0].revents != 0
     }
 
-    /// Sends SIGTERM and waits for the group to end.
-    private static func terminate(_ group: pid_t, beforeMs: UInt64) {
-        kill(-group, SIGTERM)
-        kill(-group, SIGCONT)
-        while SystemClock.monotonicMs + pauseMs < beforeMs, kill(-group, 0) == 0 { usleep(UInt32(pauseMs) * 1_000) }
+    /// A script that signals its parent means the owner. Other senders, such as a service manager, signal the owner themselves.
+    private func forwardSignals() {
+        var sender: pid_t = 0
+        while case let number = stormo_next_signal(&sender), number != 0 {
+            guard sender > 0, let owner, getppid() == owner else { continue }
+            // A sender that has ended is unknown, and most likely the script's `kill`.
+            if getsid(sender) < 0 || Descendants.find()?.ids.contains(sender) == true { kill(owner, number) }
+        }
+    }
+
+    /// Returns whether a child is left.
+    private mutating func collectChildren() -> Bool {
+        defer { if core.end != nil, let id = group, kill(-id, 0) != 0, errno == ESRCH { group = nil } }
+        while true {
+            var status: Int32 = 0
+            let child = waitpid(-1, &status, WNOHANG | WUNTRACED)
+            guard child > 0 else { return child == 0 }
+            guard child == command, core.end == nil else { continue }
+            if let signal = ChildExit.stopSignal(waitStatus: status) {
+                terminal.resume(after: signal)
+            } else {
+                feed(.commandEnded(ChildExit(waitStatus: status)))
+            }
+        }
+    }
+
+    /// Without a usable `/proc`, only the command's own group is known.
+    private mutating func hasLeftovers() -> Bool {
+        if lastFound?.isAnyLeft == true { return true }
+        lastFound = Descendants.find()
+        return lastFound.map { !$0.ids.isEmpty } ?? (group != nil)
+    }
+
+    private mutating func feed(_ input: GuardCore.Input) {
+        for output in core.handle(input, nowMs: SystemClock.monotonicMs) {
+            switch output {
+            case .signalGroup(let number): if let group { kill(-group, number) }
+            case .terminateAll(let sparesGroup):
+                signalAll([SIGTERM, SIGCONT], ownGroup: sparesGroup ? [SIGCONT] : [SIGTERM, SIGCONT])
+            case .killAll: signalAll([SIGKILL], ownGroup: [SIGKILL])
+            case .warnOfSurvivors:
+                let ids = (lastFound?.ids ?? []).prefix(10).map(String.init).joined(separator: ", ")
+                Console.error("stormo: waiting for processes of the command that cannot be killed: \(ids)")
+            }
+        }
+    }
+
+    /// The command's own group comes first, because the search takes time.
+    private mutating func signalAll(_ numbers: [Int32], ownGroup: [Int32]) {
+        if let group { for number in ownGroup { kill(-group, number) } }
+        lastFound = Descendants.find()
+        for target in lastFound?.killArguments(outside: group) ?? [] {
+            for number in numbers { kill(target, number) }
+        }
+        core.recordSignalled(count: lastFound?.ids.count ?? 0)
     }
 }

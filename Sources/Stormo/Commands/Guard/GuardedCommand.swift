@@ -1,6 +1,5 @@
 import CommandKit
 import Synchronization
-import WireTransport
 
 #if canImport(Glibc)
     import Glibc
@@ -10,129 +9,106 @@ import WireTransport
 
 /// A user's command that may run only while this process holds a lease for it.
 ///
-/// The command leads a process group of its own. A ``CommandGuard`` process kills that group at the deadline, and stops it when this
-/// process dies, so the command does not outlive the lease even if this process is killed or suspended.
+/// A ``CommandGuard`` process starts the command, and stops it with all its descendants at the deadline or when this process dies. So
+/// they do not outlive the lease even if this process is killed or suspended.
 final class GuardedCommand: Sendable {
-    /// Serializes starts. A pipe is inheritable for a moment, and a guard whose pipe leaked would not notice the end of this process.
-    private static let starting = Mutex(())
     /// Linux's `F_SETPIPE_SZ`, which Swift does not import. The call returns the pipe's new capacity in bytes.
     private static let setPipeSize: Int32 = 1_031
 
-    private let group: pid_t
-    /// The pipe to the guard; nil once the command has ended, when its group's number may belong to another process.
-    private let guardPipe: Mutex<Int32?>
-    private let ending: Task<ChildExit, Never>
-    private let onEnd: AsyncStream<ChildExit>.Continuation
+    private let program: String
+    private let channel: GuardChannel
+    /// Keeps the bytes of two orders apart.
+    private let sending = Mutex(())
+    private let report: Task<GuardReport, Never>
 
-    private init(group: pid_t, guardPipe: Int32) {
-        let (exits, onEnd) = AsyncStream.makeStream(of: ChildExit.self)
-        self.group = group
-        self.guardPipe = Mutex(guardPipe)
-        self.onEnd = onEnd
-        ending = Task { await exits.first { _ in true } ?? .code(-1) }
+    private init(program: String, channel: GuardChannel, reports: AsyncStream<GuardReport>) {
+        (self.program, self.channel) = (program, channel)
+        report = Task { await reports.first { _ in true } ?? Self.lostGuard }
     }
 
-    /// Starts a command with the standard output and error of this process.
+    /// Starts a command with the standard output and error of this process. ``wait()`` tells whether the program could be run.
     /// - Parameters:
     ///   - arguments: the program, which is looked up in `PATH`, and its arguments.
     ///   - variables: added to the environment of this process.
     ///   - input: the command's standard input; nil for that of this process.
-    ///   - deadlineMs: when the guard kills the command, by `SystemClock.monotonicMs`; nil for never.
+    ///   - deadlineMs: when the guard kills the command, by `SystemClock.monotonicMs`.
     static func start(
-        _ arguments: [String], variables: [String: String], input: [UInt8]? = nil, deadlineMs: UInt64?
+        _ arguments: [String], variables: [String: String], input: [UInt8]? = nil, deadlineMs: UInt64
     ) throws -> GuardedCommand {
-        try starting.withLock { _ in
-            let inputPipe = try input.map { _ in try ChildPipe() }
-            defer { if let inputPipe { close(inputPipe.readEnd) } }
-            if let input, let inputPipe { try feed(input, to: inputPipe.writeEnd) }
-            let pipe = try ChildPipe()
-            defer { close(pipe.readEnd) }
-            var guardID: pid_t?
-            do {
-                // A guard has every signal blocked, and does not hold this process's output open.
-                let watcher = try ChildProcess.start(
-                    "/proc/self/exe", arguments: [CommandGuard.name], environment: environment(adding: [:]),
-                    input: pipe.readEnd, output: .appended(path: "/dev/null"), inheriting: EndingSignals.ignored,
-                    blocksSignals: true)
-                guardID = watcher
-                let group = try ChildProcess.start(
-                    arguments[0], searchesPath: true, arguments: arguments, environment: environment(adding: variables),
-                    input: inputPipe?.readEnd, output: .inherited, inheriting: EndingSignals.ignored)
-                let command = GuardedCommand(group: group, guardPipe: pipe.writeEnd)
-                command.setDeadline(deadlineMs ?? .max)
-                guard DetachedThread.start({ command.reap(guardID: watcher) }) else {
-                    kill(-group, SIGKILL)
-                    throw ChildProcess.StartFailure(program: arguments[0], errorNumber: EAGAIN)
-                }
-                return command
-            } catch {
-                if let guardID { dismiss(guardID) }
-                close(pipe.writeEnd)
-                throw error
+        let (channel, guardsEnd) = try GuardChannel.pair()
+        let (reports, source) = AsyncStream.makeStream(of: GuardReport.self)
+        let command = GuardedCommand(program: arguments[0], channel: channel, reports: reports)
+        do {
+            defer { close(guardsEnd.descriptor) }
+            try GuardReaper.start {
+                try startGuard(of: arguments[0], variables: variables, input: input, keeping: guardsEnd.descriptor)
+            } onExit: {
+                command.finish(into: source)
             }
+        } catch {
+            source.finish()
+            throw error
+        }
+        command.send(.start(arguments: arguments, deadlineMs: deadlineMs))
+        return command
+    }
+
+    deinit { close(channel.descriptor) }
+
+    /// Returns when the command and all its descendants, except for daemons, have ended. Cancellation does not end the wait.
+    func wait() async throws(ChildProcess.StartFailure) -> CommandEnd {
+        switch await report.value {
+        case .ended(let end): return end
+        case .notStarted(let errorNumber): throw ChildProcess.StartFailure(program: program, errorNumber: errorNumber)
         }
     }
 
-    /// Returns when the command has ended and the rest of its process group has been killed. Cancellation does not end the wait.
-    func wait() async -> ChildExit { await ending.value }
-
-    /// Sends a signal to the command's process group.
-    func signal(_ number: Int32) {
-        guardPipe.withLock { pipe in if pipe != nil { kill(-group, number) } }
-    }
+    /// Sends a signal to the command's own process group.
+    func signal(_ number: Int32) { send(.signal(number)) }
 
     /// Moves the moment at which the guard kills the command, by `SystemClock.monotonicMs`.
-    func setDeadline(_ deadlineMs: UInt64) {
-        let order = CommandGuard.Order(group: group, deadlineMs: deadlineMs)
-        // If the guard was killed, `stop` still ends the command.
-        guardPipe.withLock { pipe in if let pipe { try? Descriptor.writeAll(order.bytes, to: pipe) } }
-    }
+    func setDeadline(_ deadlineMs: UInt64) { send(.deadline(ms: deadlineMs)) }
 
-    /// Sends SIGTERM, then SIGKILL after `graceMs`, and returns when the command has ended.
-    @discardableResult
-    func stop(graceMs: UInt64) async -> ChildExit {
-        signal(SIGTERM)
-        signal(SIGCONT)
-        let killer = Task {
-            try await Task.sleep(for: .milliseconds(graceMs))
-            signal(SIGKILL)
-        }
-        defer { killer.cancel() }
-        return await wait()
-    }
+    /// Has the command and its descendants get SIGTERM now, and SIGKILL after `graceMs`.
+    func stop(graceMs: UInt64) { send(.stop(graceMs: graceMs)) }
+
+    private func send(_ order: GuardOrder) { sending.withLock { _ in channel.send(order) } }
 
     // MARK: The end
 
-    /// Blocks until the command has ended.
-    private func reap(guardID: pid_t) {
-        var terminal = TerminalLoan(group: group)
-        var exit: ChildExit?
-        while exit == nil {
-            var status: Int32 = 0
-            if waitpid(group, &status, WUNTRACED) < 0 {
-                if errno != EINTR { exit = .code(-1) }
-            } else if status & 0xFF == 0x7F {
-                terminal.resume(after: (status >> 8) & 0xFF)
-            } else {
-                exit = ChildExit(waitStatus: status)
-            }
-        }
-        terminal.end()
-        guardPipe.withLock { pipe in
-            // Processes that the command left behind would go on without the lease.
-            kill(-group, SIGKILL)
-            Self.dismiss(guardID)
-            if let open = pipe.take() { close(open) }
-        }
-        if let exit { onEnd.yield(exit) }
-    }
+    private static let lostGuard = GuardReport.ended(CommandEnd(exit: .signal(SIGKILL), cause: .lostGuard))
 
-    private static func dismiss(_ guardID: pid_t) {
-        kill(guardID, SIGKILL)
-        while waitpid(guardID, nil, 0) < 0, errno == EINTR {}
+    private func finish(into source: AsyncStream<GuardReport>.Continuation) {
+        // A child that is just starting may hold a copy of the guard's end, so the read must not wait for that to close.
+        shutdown(channel.descriptor, Int32(SHUT_RDWR))
+        if let report = channel.receiveReport() {
+            source.yield(report)
+            return
+        }
+        // The calling thread must go on collecting the processes that are killed.
+        let clearUp: @Sendable () -> Void = {
+            GuardReaper.killUnguarded()
+            source.yield(Self.lostGuard)
+        }
+        if !DetachedThread.start(clearUp) { Task.detached { clearUp() } }
     }
 
     // MARK: The start
+
+    /// A pipe is inheritable for a moment, so this must not run beside another start.
+    private static func startGuard(of program: String, variables: [String: String], input: [UInt8]?, keeping: Int32)
+        throws -> pid_t
+    {
+        let pipe = try input.map { _ in try ChildPipe() }
+        defer { if let pipe { close(pipe.readEnd) } }
+        if let input, let pipe { try feed(input, to: pipe.writeEnd) }
+        do {
+            return try ChildProcess.start(
+                "/proc/self/exe", arguments: [CommandGuard.name, "\(keeping)"],
+                environment: environment(adding: variables), input: pipe?.readEnd, output: .inherited,
+                inheriting: EndingSignals.ignored, blocksSignals: true, keeping: keeping)
+        } catch { throw ChildProcess.StartFailure(program: "the guard of \(program)", errorNumber: error.errorNumber) }
+    }
 
     /// Writes `input` and closes the pipe. A command need not read its input.
     ///
@@ -151,57 +127,7 @@ final class GuardedCommand: Sendable {
 
     private static func environment(adding variables: [String: String]) -> [String] {
         let replaced = ([InternalVariables.lifeline] + variables.keys).map { "\($0)=" }
-        var entries: [String] = []
-        var next = environ
-        while let entry = next.pointee {
-            entries.append(String(cString: entry))
-            next += 1
-        }
-        return entries.filter { entry in !replaced.contains { entry.hasPrefix($0) } }
+        return ChildProcess.environment.filter { entry in !replaced.contains { entry.hasPrefix($0) } }
             + variables.map { "\($0.key)=\($0.value)" }.sorted()
-    }
-}
-
-/// Lends the terminal to a command's process group once the command uses it. Until then the other programs of a pipeline keep it.
-private struct TerminalLoan {
-    private let group: pid_t
-    /// The terminal, while it is lent.
-    private var descriptor: Int32?
-
-    init(group: pid_t) { self.group = group }
-
-    /// Continues a command that the terminal has stopped. Ctrl-Z is undone, because the shell would not get the terminal back.
-    mutating func resume(after signal: Int32) {
-        if descriptor == nil, signal == SIGTTIN || signal == SIGTTOU {
-            let terminal = open("/dev/tty", O_RDWR | O_CLOEXEC)
-            guard terminal >= 0 else { return }
-            guard tcgetpgrp(terminal) == getpgrp(), tcsetpgrp(terminal, group) == 0 else {
-                close(terminal)
-                return
-            }
-            descriptor = terminal
-        }
-        if descriptor != nil, signal != SIGSTOP { kill(-group, SIGCONT) }
-    }
-
-    /// Takes the terminal back. The calling thread blocks SIGTTOU, which would otherwise stop this process for doing so.
-    mutating func end() {
-        guard let terminal = descriptor.take() else { return }
-        var blocked = sigset_t()
-        sigemptyset(&blocked)
-        sigaddset(&blocked, SIGTTOU)
-        pthread_sigmask(SIG_BLOCK, &blocked, nil)
-        tcsetpgrp(terminal, getpgrp())
-        close(terminal)
-    }
-}
-
-extension ChildExit {
-    /// The exit code that a shell reports: 128 plus the number for a signal.
-    var shellCode: Int32 {
-        switch self {
-        case .code(let code): code
-        case .signal(let signal): 128 + signal
-        }
     }
 }

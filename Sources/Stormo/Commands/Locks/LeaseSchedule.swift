@@ -15,7 +15,7 @@ struct LeaseSchedule: Sendable {
 
     var renewAtMs: UInt64 { sinceMs + ttlMs / 4 }
     /// The time between SIGTERM and SIGKILL.
-    var graceMs: UInt64 { min(5_000, ttlMs / 8) }
+    var graceMs: UInt64 { min(GuardCore.graceMs, ttlMs / 8) }
     /// When the command gets SIGTERM if no renewal has succeeded.
     var terminateAtMs: UInt64 { killAtMs - min(killAtMs, graceMs) }
     /// When the command gets SIGKILL: before any node can consider the lease over.

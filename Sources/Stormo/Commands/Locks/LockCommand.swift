@@ -21,8 +21,9 @@ struct LockCommand: AsyncParsableCommand {
         discussion: """
             Waits for the lock, runs the command with the fencing token in \(InternalVariables.lockToken), renews the \
             lease while it runs, forwards signals to it, and exits with its exit code. If the lock is lost or cannot be \
-            renewed, or this process dies, the command's process group gets SIGTERM, and SIGKILL before the lease can \
-            end. Processes that the command leaves in its group are killed when it exits.
+            renewed, or this process dies, the command and its descendants get SIGTERM, and SIGKILL before the lease \
+            can end. Processes that outlive the command are stopped after half a second, and the lock is held until they \
+            are gone. A daemon with a session of its own is never stopped.
 
             Exits with \(LockedRun.busyCode) when the lock is still held after --wait, with \(LockedRun.lostCode) when the \
             command was stopped because the lock was lost, and with 126 or 127 when the command cannot be run.

@@ -19,6 +19,7 @@ struct LockedRun: Sendable {
     private static let forwardedSignals = [SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2]
     /// Pauses between failed renewals, in ms.
     private static let retryPauseMs: ClosedRange<UInt64> = 50...500
+    private static let notRenewed = "could not be renewed in time"
 
     let name: String
     let owner: String
@@ -67,36 +68,29 @@ struct LockedRun: Sendable {
                 try GuardedCommand.start(arguments, variables: variables, deadlineMs: schedule.killAtMs)
             }
             guard let command = started else { return 128 + (relay.earlySignal ?? SIGINT) }
-            switch await supervise(command, token, schedule, client) {
-            case .exited(let exit): return exit.shellCode
-            case .lost(let reason):
-                Console.error("stormo: stopped the command, because the lock \"\(name)\" \(reason)")
-                return Self.lostCode
+            let reason = await supervise(command, token, schedule, client)
+            let end = try await command.wait()
+            if let remark = end.remark { Console.error("stormo: \(remark)") }
+            if end.cause == .stopped {
+                // The guard acts first if this process was suspended.
+                Console.error("stormo: stopped the command, because the lock \"\(name)\" \(reason ?? Self.notRenewed)")
             }
+            return end.cause == .itself ? end.exit.shellCode : Self.lostCode
         } catch {
             Console.error("stormo: \(error)")
             return (error as? ChildProcess.StartFailure)?.exitCode ?? CommandExit.failure
         }
     }
 
-    private enum Ending: Sendable {
-        case exited(ChildExit)
-        case lost(reason: String)
-
-        static let notRenewed = Ending.lost(reason: "could not be renewed in time")
-    }
-
-    /// Returns when the command has ended.
+    /// Returns when the command and its descendants have ended, with the reason if it has stopped them.
     private func supervise(
         _ command: GuardedCommand, _ token: Ballot, _ first: LeaseSchedule, _ client: StormoClient
-    ) async -> Ending {
+    ) async -> String? {
         let shared = SharedSchedule(first)
-        return await withTaskGroup(of: Ending?.self) { group in
+        return await withTaskGroup(of: String?.self) { group in
             group.addTask {
-                let exit = await command.wait()
-                // The guard acts first if this process was suspended.
-                let isByGuard = exit == .signal(SIGKILL) && SystemClock.monotonicMs >= shared.value.killAtMs
-                return isByGuard ? .notRenewed : .exited(exit)
+                _ = try? await command.wait()
+                return nil
             }
             group.addTask { try? await renewUntilLost(command, token, shared, client) }
             // A task of its own, because a renewal can hang for longer than the lease lasts.
@@ -104,19 +98,18 @@ struct LockedRun: Sendable {
                 while SystemClock.monotonicMs < shared.value.terminateAtMs {
                     guard (try? await Self.sleep(untilMs: shared.value.terminateAtMs)) != nil else { return nil }
                 }
-                return .notRenewed
+                return Self.notRenewed
             }
-            let ending = await group.next().flatMap(\.self) ?? .lost(reason: "is no longer renewed")
+            let reason = await group.next().flatMap(\.self)
             group.cancelAll()
-            let (schedule, nowMs) = (shared.value, SystemClock.monotonicMs)
-            await command.stop(graceMs: min(schedule.graceMs, schedule.killAtMs - min(schedule.killAtMs, nowMs)))
-            return ending
+            command.stop(graceMs: first.graceMs)
+            return reason
         }
     }
 
     private func renewUntilLost(
         _ command: GuardedCommand, _ token: Ballot, _ shared: SharedSchedule, _ client: StormoClient
-    ) async throws -> Ending {
+    ) async throws -> String {
         var backoff = Backoff(pauseMs: Self.retryPauseMs)
         while true {
             try await Self.sleep(untilMs: shared.value.renewAtMs)
@@ -125,7 +118,7 @@ struct LockedRun: Sendable {
                 try await Task.sleep(for: .milliseconds(backoff.nextMs()))
                 continue
             }
-            guard answer.applied else { return .lost(reason: "was lost") }
+            guard answer.applied else { return "was lost" }
             backoff.reset()
             command.setDeadline(shared.renew(sinceMs: askedMs).killAtMs)
         }

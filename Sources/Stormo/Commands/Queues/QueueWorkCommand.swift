@@ -13,8 +13,10 @@ struct QueueWorkCommand: AsyncParsableCommand {
             outcome returns it to the queue, which retries it after the backoff, or makes it a dead letter after the last \
             attempt. Of several queues, the first one that has a message is served.
 
-            The deadline is extended while the command runs. The command is killed if that fails until the deadline, or if \
-            this process dies, because another worker then gets the message. A message that two workers have died with runs alone.
+            The deadline is extended while the command runs. The command and its descendants are stopped if that fails until \
+            the deadline, or if this process dies, because another worker then gets the message. Processes that outlive the \
+            command are stopped after half a second, unless they have a session of their own. A message that two workers \
+            have died with runs alone.
 
             The environment has STORMO_QUEUE, and STORMO_MESSAGE_ followed by ID, TOPIC, PARTITION, OFFSET, ATTEMPT, TIMESTAMP, \
             KEY, KEY_BASE64 and HEADERS (JSON).
@@ -95,8 +97,8 @@ struct QueueWorkCommand: AsyncParsableCommand {
             while second != nil, SystemClock.monotonicMs < copiesEndMs { second = await received.next() }
             guard let second else { return nil }
             // Giving the message back must not keep the process alive while the cluster is down.
-            EndingSignals.exit(128 + second, afterSeconds: UInt32(2 * QueueWorker.stopGraceMs / 1_000))
-            await worker.abort()
+            EndingSignals.exit(128 + second, afterSeconds: UInt32(2 * GuardCore.graceMs / 1_000))
+            worker.abort()
             return second
         }
         let outcome = await working.result

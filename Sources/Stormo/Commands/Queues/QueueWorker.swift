@@ -7,8 +7,6 @@ import WireTransport
 
 /// Takes messages from queues, runs a command for each, and settles the message by the command's exit code.
 final class QueueWorker: Sendable {
-    /// The time between SIGTERM and SIGKILL for a command that must stop, in ms.
-    static let stopGraceMs: UInt64 = 5_000
     /// Pauses between attempts while the cluster fails, in ms.
     private static let retryPauseMs: ClosedRange<UInt64> = 50...1_000
     /// An isolated job begins only after the last receive has returned, so the wait is short.
@@ -117,13 +115,10 @@ final class QueueWorker: Sendable {
     private func recordFailure(_ error: any Error) { state.withLock { $0.failure = $0.failure ?? error } }
 
     /// Stops the running commands. Their messages go back to their queues, and the attempts do not count.
-    func abort() async {
-        let running = state.withLock { state in
+    func abort() {
+        state.withLock { state in
             state.isAborted = true
-            return Array(state.running.values)
-        }
-        await withDiscardingTaskGroup { group in
-            for command in running { group.addTask { await command.stop(graceMs: Self.stopGraceMs) } }
+            for command in state.running.values { command.stop(graceMs: GuardCore.graceMs) }
         }
     }
 
@@ -153,26 +148,13 @@ final class QueueWorker: Sendable {
 
     private func handle(_ job: HeldJob) async throws {
         let (message, receipts, queue) = (job.message, [job.message.receipt], job.queue)
-        let topic = queues.first { $0.name == queue }?.configuration.topic ?? ""
         if message.isAlone { report(message, "it runs alone, because earlier workers have died with it") }
-        let running: GuardedCommand
-        do {
-            running = try GuardedCommand.start(
-                command, variables: MessageVariables.of(message, queue: queue, topic: topic),
-                input: message.record.value, deadlineMs: job.deadlineMs)
-        } catch {
+        let failure: String?
+        do { failure = try await runCommand(for: job) } catch {
             _ = try? await client.release(receipts, in: queue)
             throw error
         }
-        state.withLock { $0.running[message.receipt] = running }
-        let extending = Task { await keepExtending(job, for: running) }
-        let limiting = Task { await enforceLimit(of: job, on: running) }
-        let exit = await running.wait()
-        extending.cancel()
-        limiting.cancel()
-        let failure = await limiting.value ?? (exit == .code(0) ? nil : "ended with \(exit)")
         let isAborted = state.withLock { state in
-            state.running[message.receipt] = nil
             if failure == nil { state.tally.succeeded += 1 } else { state.tally.failed += 1 }
             return state.isAborted
         }
@@ -189,6 +171,29 @@ final class QueueWorker: Sendable {
         }
     }
 
+    /// Returns when the job's command and its descendants have ended, with the reason if the attempt has failed.
+    private func runCommand(for job: HeldJob) async throws -> String? {
+        let message = job.message
+        let topic = queues.first { $0.name == job.queue }?.configuration.topic ?? ""
+        let running = try GuardedCommand.start(
+            command, variables: MessageVariables.of(message, queue: job.queue, topic: topic),
+            input: message.record.value, deadlineMs: job.deadlineMs)
+        state.withLock { $0.running[message.receipt] = running }
+        let extending = Task { await keepExtending(job, for: running) }
+        let limiting = Task { await enforceLimit(of: job, on: running) }
+        defer {
+            extending.cancel()
+            limiting.cancel()
+            state.withLock { $0.running[message.receipt] = nil }
+        }
+        let end = try await running.wait()
+        if let remark = end.remark { report(message, remark) }
+        limiting.cancel()
+        // A limit that has stopped only what the command left behind does not fail the attempt.
+        if end.cause == .stopped, let exceeded = await limiting.value { return exceeded }
+        return end.exit == .code(0) ? nil : "ended with \(end.exit)"
+    }
+
     /// Stops a command that runs too long, and returns why. At the queue's own limit another worker gets the message, so the
     /// command has no time to clean up beyond that.
     private func enforceLimit(of job: HeldJob, on running: GuardedCommand) async -> String? {
@@ -196,7 +201,7 @@ final class QueueWorker: Sendable {
         let queueMs = Self.remainingMs(until: job.runEndMs)
         let ms = min(shortestMs, queueMs)
         guard (try? await Task.sleep(for: .milliseconds(ms))) != nil else { return nil }
-        await running.stop(graceMs: min(Self.stopGraceMs, queueMs - ms))
+        running.stop(graceMs: min(GuardCore.graceMs, queueMs - ms))
         return "exceeded its time limit of \(Quantity.durationText(shortestMs))"
     }
 
@@ -221,7 +226,7 @@ final class QueueWorker: Sendable {
         }
         guard !Task.isCancelled else { return }
         report(job.message, "this worker no longer holds it, and stops the command")
-        await running.stop(graceMs: Self.stopGraceMs)
+        running.stop(graceMs: GuardCore.graceMs)
     }
 
     /// Repeats a settlement for as long as the message may still be with this worker. `send` returns the stale receipts.
