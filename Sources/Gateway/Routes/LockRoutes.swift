@@ -1,3 +1,4 @@
+import Claims
 import HTTPTypes
 import JSON
 import StormoClient
@@ -6,10 +7,13 @@ import WireTransport
 
 /// Locks: leases with fencing tokens. The token releases a lock, so only the request that acquires it is told the token.
 struct LockRoutes {
-    let services: GatewayServices
+    private let services: GatewayServices
+    private let terms: LeaseTerms
 
     /// The longest wait of one request, in ms. Proxies commonly end a request that is silent for longer.
     static let waitMsMax = 60_000
+
+    init(services: GatewayServices) { (self.services, terms) = (services, LeaseTerms(client: services.client)) }
 
     var routes: [Route] {
         let (named, changed) = (Resources.query(.read, .lock, "name"), Resources.body(.write, .lock, "name"))
@@ -23,7 +27,6 @@ struct LockRoutes {
     }
 
     private var client: StormoClient { services.client }
-    private var terms: LeaseTerms { LeaseTerms(client: client) }
 
     // MARK: Holding
 
@@ -54,8 +57,13 @@ struct LockRoutes {
             held.statedReach = .request
             throw held
         case .acquired(let lock, let waitedMs):
-            // The client holds the lock even if this fails, and the response to a renewal states the length that it got.
-            try? await terms.record(ttlMs, of: name, token: lock.token, replacing: nil)
+            // The packages send this scope, and state the length in every renewal.
+            let mayDefer =
+                ClaimScope(header: call.header(.idempotencyScope)) == .retries && !services.context.isDraining
+            if !(mayDefer && terms.recordLater(ttlMs, of: name, token: lock.token)) {
+                // The client holds the lock even if this fails, and the response to a renewal states the length that it got.
+                try? await terms.record(ttlMs, of: name, token: lock.token, replacing: nil)
+            }
             guard !wait.hasClientLeft else {
                 await client.abandon(name, token: lock.token)
                 throw Self.abandoned(name)
@@ -81,6 +89,7 @@ struct LockRoutes {
         let body = try call.fields()
         let (name, token) = (try Self.name(body), Self.token(body))
         let answer = try await client.release(name, token: token)
+        terms.forget(name, token: token)
         guard answer.applied else { throw Self.lost(answer, name) }
         return Self.granted(token)
     }

@@ -199,6 +199,40 @@ import Wire
         }
     }
 
+    @Test func aDeferredLengthIsKnownAtOnceAtItsGatewayAndSoonAtOthers() async throws {
+        try await RealGateway.with { gateway in
+            let others = LeaseTerms(client: gateway.client)
+            for (name, isRenewed) in [("renewed", true), ("left alone", false)] {
+                let acquired = try await gateway.call(
+                    "POST /lock/acquire", #"{"name":"\#(name)","owner":"first","ttl_sec":600}"#,
+                    headers: ["Idempotency-Key: key-\(isRenewed)", "Idempotency-Scope: retries"])
+                let token = try #require(acquired.word("token").flatMap { Ballot($0) }, "\(acquired.text)")
+                if isRenewed {
+                    let renewed = try await gateway.call(
+                        "POST /lock/renew", #"{"name":"\#(name)","token":"\#(token)"}"#)
+                    #expect(renewed.word("ttl_sec").flatMap { Double($0) } == 600, "\(renewed.text)")
+                }
+                await eventually("the length is stored") {
+                    (try? await others.term(of: name, token: token))?.ttlMs == 600_000
+                }
+            }
+        }
+    }
+
+    @Test func aLateLengthReplacesOnlyThatOfAnEarlierHolder() async throws {
+        try await RealGateway.with { gateway in
+            let terms = LeaseTerms(client: gateway.client)
+            let tokens = (1...3).map { Ballot(time: HybridTime(milliseconds: $0), node: NodeID(1)) }
+            try await terms.record(5_000, of: "l", token: tokens[1], replacing: nil)
+            for token in tokens[...1] {
+                try await terms.recordUnlessSuperseded(7_000, of: .init(name: "l", token: token))
+            }
+            #expect(try await terms.term(of: "l", token: tokens[1])?.ttlMs == 5_000)
+            try await terms.recordUnlessSuperseded(7_000, of: .init(name: "l", token: tokens[2]))
+            #expect(try await terms.term(of: "l", token: tokens[2])?.ttlMs == 7_000)
+        }
+    }
+
     @Test func readersSeeTheHolderAndNeverTheToken() async throws {
         try await RealGateway.with { gateway in
             #expect(
