@@ -82,10 +82,8 @@ extension StormoClient: ApplicationCluster {
         _ topic: String, from mark: TopicMark?, logger: Logger,
         _ handle: @escaping @Sendable ([PositionedRecord]) async throws -> Void
     ) async throws {
-        let positions = Dictionary(uniqueKeysWithValues: zip(UInt32(0)..., mark?.offsets ?? []))
         let tail = TopicTail(client: self, topic: topic, logger: logger)
-        try await tail.run(from: positions, start: .latest) { records, _ in
-            try await handle(records)
-        }
+        guard let mark else { return try await tail.run { records, _ in try await handle(records) } }
+        try await tail.run(after: mark.offsets, of: mark.incarnation) { records, _ in try await handle(records) }
     }
 }

@@ -359,6 +359,26 @@ final class Taken: Sendable {
         await cluster.stop()
     }
 
+    @Test(arguments: [true, false])
+    func aTailUsesOffsetsOnlyInTheTopicThatTheyCameFrom(isSame: Bool) async throws {
+        let cluster = try await FakeCluster.start(1)
+        let topic = cluster.store.makeTopic("t", partitions: 2)
+        try await cluster.withClient { client in
+            try await client.publish("t", records(0..<40))
+            let taken = Taken()
+            let running = Task {
+                try await TopicTail(client: client, topic: "t", logger: quiet).run(
+                    after: [2], of: (isSame ? topic.id : TopicID(7)).description
+                ) { records, _ in taken.add(records) }
+            }
+            await eventually("both partitions are read") { taken.all.count == (isSame ? 38 : 40) }
+            #expect(taken.all.first { $0.position.partition == 0 }?.position.offset == (isSame ? 2 : 0))
+            running.cancel()
+            try await running.value
+        }
+        await cluster.stop()
+    }
+
     @Test func aTailEndsWithItsHandlersError() async throws {
         let cluster = try await FakeCluster.start(1)
         cluster.store.makeTopic("t", partitions: 2)

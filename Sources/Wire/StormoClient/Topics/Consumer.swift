@@ -113,4 +113,15 @@ public struct TopicTail: Sendable {
     ) async throws {
         try await TailReader(tail: self, onLoss: onLoss).run(from: positions, start: start, handle)
     }
+
+    /// Reads every record after the offsets, by partition, of the topic with the id `incarnation`. Other partitions, and a topic
+    /// with another id, are newer than those offsets and are read from their beginning.
+    package func run(
+        after offsets: [Offset], of incarnation: String?,
+        _ handle: @escaping @Sendable (_ records: [PositionedRecord], _ next: RecordPosition) async throws -> Void
+    ) async throws {
+        let positions = Dictionary(uniqueKeysWithValues: zip(UInt32(0)..., offsets))
+        try await TailReader(tail: self, onLoss: { _ in }).run(
+            from: positions, of: incarnation, start: .earliest, handle)
+    }
 }

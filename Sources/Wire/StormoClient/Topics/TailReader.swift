@@ -20,13 +20,20 @@ struct TailReader: Sendable {
         case gone
     }
 
-    /// See `TopicTail.run`.
-    func run(from positions: [UInt32: Offset], start: StartPosition, _ handle: @escaping Handler) async throws {
+    /// See `TopicTail.run`. `positions` and `start` apply to the life of the topic with the id `incarnation`, or without one to the first.
+    func run(
+        from positions: [UInt32: Offset], of incarnation: String? = nil, start: StartPosition,
+        _ handle: @escaping Handler
+    ) async throws {
         var positions = positions
         var start = start
         do {
             while let topic = await router.waitForTopic(tail.topic, tail.logger) {
-                try await read(topic, positions, start, handle)
+                if incarnation == nil || incarnation == topic.id.description {
+                    try await read(topic, positions, start, handle)
+                } else {
+                    try await read(topic, [:], .earliest, handle)
+                }
                 // A topic recreated has other records: all of them came after the tail began.
                 positions = [:]
                 start = .earliest
