@@ -14,11 +14,15 @@ package enum CommandExit {
     /// The configuration is wrong (EX_CONFIG of sysexits.h).
     package static let configuration: Int32 = 78
 
+    /// What to do after an unknown outcome (docs/guide/unknown-outcomes.md).
+    package static let unknownAdvice =
+        "a read cannot prove that it has failed, so repeat it only if doing it twice is harmless"
+
     /// An error as one line.
     package static func line(of error: any Error) -> String {
         var text = "\(error)"
         if (error as? ClientError)?.isOutcomeUnknown == true {
-            text += "\nit may have been done, now or later, or never: look before you repeat it"
+            text += "\nit may have been done, now or later, or never: \(unknownAdvice)"
         }
         return text.split(whereSeparator: \.isNewline).map { Text.trimmed($0) }.filter { !$0.isEmpty }.joined(
             separator: "; ")

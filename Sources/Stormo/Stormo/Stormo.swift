@@ -47,8 +47,8 @@ struct StormoCommand: AsyncParsableCommand {
             Settings are taken from flags, then from the environment (STORMO_…), then from the file given by --config, \
             then from their defaults. docs/configuration.md lists all of them.
 
-            Exit codes: 0 done, 1 failed, 2 done in part, 3 outcome unknown (it may have been done, or not: look before \
-            you repeat it), 64 wrong arguments, 78 wrong configuration, 130 interrupted.
+            Exit codes: 0 done, 1 failed, 2 done in part, 3 outcome unknown (\(CommandExit.unknownAdvice)), \
+            64 wrong arguments, 78 wrong configuration, 130 interrupted.
             """,
         version: ProgramVersion.text,
         groupedSubcommands: [

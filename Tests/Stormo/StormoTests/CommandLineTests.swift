@@ -95,7 +95,7 @@ import Wire
         #expect(CommandExit.code(of: unknown) == 3)
         #expect(
             CommandExit.line(of: unknown)
-                == "outcome unknown: no quorum answered within 2000 ms; it may have been done, now or later, or never: look before you repeat it"
+                == "outcome unknown: no quorum answered within 2000 ms; it may have been done, now or later, or never: a read cannot prove that it has failed, so repeat it only if doing it twice is harmless"
         )
         #expect(CommandExit.code(of: ClientError.noQuorum("1 of 3")) == 1)
         #expect(CommandExit.line(of: ClientError.noQuorum("1 of 3")) == "no quorum: 1 of 3")
