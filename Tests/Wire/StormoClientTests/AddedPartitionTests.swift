@@ -9,6 +9,24 @@ import Wire
 @Suite struct AddedPartitionTests {
     private func records(_ range: Range<Int>) -> [Record] { ConsumerTests().records(range) }
 
+    @Test func `a change of a topic goes on to a node that finds a quorum`() async throws {
+        let cluster = try await FakeCluster.start(3)
+        cluster.store.makeTopic("t", partitions: 1)
+        try await cluster.withClient { client in
+            while await client.answeringNodes().count < 3 { await Task.yield() }
+            for (partitions, healthy) in zip(UInt32(2)..., cluster.nodes) {
+                for node in cluster.nodes {
+                    node.script { [refusal = node.refusal(.noQuorum), isCutOff = node.id != healthy.id] in
+                        isCutOff && $0.type == .alterTopic ? .answer(refusal) : nil
+                    }
+                }
+                let altered = try await client.alterTopic("t", TopicConfiguration(partitions: partitions))
+                #expect(altered.configuration.partitions == partitions)
+            }
+        }
+        await cluster.stop()
+    }
+
     private func startAtEnd(_ client: StormoClient, _ taken: Taken) -> Task<Void, any Error> {
         Task {
             try await GroupConsumer(client: client, topic: "t", group: "g", start: .latest, logger: quiet)

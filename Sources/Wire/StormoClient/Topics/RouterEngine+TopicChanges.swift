@@ -1,33 +1,22 @@
 import Wire
 
 extension RouterEngine {
-    private static let topicChangeAttemptsMax = 3
-
     /// Creates, alters or deletes a topic. A lost request is repeated once, when it can no longer take effect: a node that wakes would
     /// otherwise undo what the caller has done since.
     func change(topic name: String, by request: Message) async throws(ClientError) -> Message {
         let since = clock.now()
-        do throws(ClientError) { return try await sendToNodeWithQuorum(request) } catch {
+        do throws(ClientError) { return try await send(request, to: .anyNode, safety: .once) } catch {
             guard error.isOutcomeUnknown else { throw error }
             let doubt = error
             // The request may have been sent last just before it failed.
             guard (try? await Task.sleep(for: .milliseconds(configuration.writeLifetimeMs))) != nil,
                 await mayRepeat(request, of: name, since: since)
             else { throw doubt }
-            do throws(ClientError) { return try await sendToNodeWithQuorum(request) } catch {
+            do throws(ClientError) { return try await send(request, to: .anyNode, safety: .once) } catch {
                 if case .refused(.unknownTopic, _) = error, request.type == .deleteTopic { throw error }
                 throw doubt
             }
         }
-    }
-
-    private func sendToNodeWithQuorum(_ request: Message) async throws(ClientError) -> Message {
-        for _ in 1..<Self.topicChangeAttemptsMax {
-            do throws(ClientError) { return try await send(request, to: .anyNode, safety: .once) } catch {
-                guard case .noQuorum = error else { throw error }
-            }
-        }
-        return try await send(request, to: .anyNode, safety: .once)
     }
 
     /// False if a repetition could undo what another client has done after the lost request.
