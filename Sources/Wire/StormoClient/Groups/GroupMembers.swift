@@ -72,16 +72,19 @@ struct GroupMembers: Sendable {
 
     /// Who holds which partition at this moment.
     func owners(partitions: UInt32) async throws(ClientError) -> [UInt32: String] {
-        let nowMs = client.router.nowMs
         var owners: [UInt32: String] = [:]
         let start = GroupRegister.key(group: group, topic: topic)
         for item in try await client.scanFirst(WireLimits.partitionsMax, prefix: start.bytes) {
-            guard let (_, partition) = GroupRegister.parse(item.key), case .value(let bytes) = item.cell.content,
-                let register = try? GroupRegister(bytes), register.isHeld(atMs: nowMs)
-            else { continue }
-            owners[partition.index] = register.owner
+            guard let (_, partition) = GroupRegister.parse(item.key) else { continue }
+            owners[partition.index] = holder(in: VersionedValue(item.cell))
         }
         return owners
+    }
+
+    private func holder(in stored: VersionedValue?) -> String? {
+        stored.flatMap { try? GroupRegister($0.value) }.flatMap {
+            $0.isHeld(atMs: client.router.nowMs) ? $0.owner : nil
+        }
     }
 
     /// The living members, and who holds which partition. While no scan finds a quorum, the holders stand for the members: each keeps
@@ -99,12 +102,7 @@ struct GroupMembers: Sendable {
             let results = await client.getEach(keys)
             guard results.contains(where: { if case .success = $0 { true } else { false } }) else { throw error }
             var owners: [UInt32: String] = [:]
-            for (index, result) in results.enumerated() {
-                guard let stored = try? result.get(), let register = try? GroupRegister(stored.value),
-                    register.isHeld(atMs: client.router.nowMs)
-                else { continue }
-                owners[UInt32(index)] = register.owner
-            }
+            for (index, result) in zip(UInt32(0)..., results) { owners[index] = holder(in: try? result.get()) }
             return (Array(Set(owners.values).union([owner])), owners)
         }
     }
