@@ -50,7 +50,7 @@ package struct Page: Sendable, Hashable {
     package let path: String
     /// Its name in the header of every page.
     package let title: String
-    /// Its HTML file. `<nav aria-label="Pages"></nav>` in it is filled with the links to all pages.
+    /// Its HTML file. `PageHeader` fills its header.
     package let file: String
 
     package init(path: String, title: String, file: String) {

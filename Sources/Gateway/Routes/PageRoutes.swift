@@ -26,9 +26,6 @@ struct PageRoutes {
             ]
     }
 
-    /// Where the links to all pages stand in a page's file.
-    private static let navigation = "<nav aria-label=\"Pages\"></nav>"
-
     /// The relative path from a page to the gateway's root, without a final slash. A proxy may serve that root under a prefix.
     private static func root(from path: String) -> String {
         let depth = path.count { $0 == "/" } - 1
@@ -42,15 +39,14 @@ struct PageRoutes {
         return kinds.isEmpty ? "" : " data-kinds=\"\(kinds)\""
     }
 
-    /// Fills in the navigation, and makes the file's absolute paths relative.
+    /// Fills in the header, and makes the file's absolute paths relative.
     private func show(_ name: String, at path: String, _ call: Call) throws(Problem) -> Response {
         let file = services.files.file(name, in: .web).map { file in
             let links = services.pages.map { other in
                 let current = other.path == path ? " aria-current=\"page\"" : ""
                 return "<a href=\"\(other.path)\"\(current)\(kindsAttribute(of: other))>\(other.title)</a>"
             }
-            var text = String(buffer: file.content).replacing(
-                Self.navigation, with: "<nav aria-label=\"Pages\">\(links.joined())</nav>")
+            var text = PageHeader.fill(String(buffer: file.content), links: links.joined())
             for attribute in [" href=\"", " src=\"", " action=\""] {
                 text = text.replacing(attribute + "/", with: attribute + Self.root(from: path) + "/")
             }
