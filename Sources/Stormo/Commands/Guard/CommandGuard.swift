@@ -28,10 +28,15 @@ package struct CommandGuard {
     private var terminal: TerminalLoan
     private var lastFound: Descendants?
 
-    /// In a guard process, does the guard's work and exits. Returns at once in any other process.
+    /// In a guard process, does the guard's work and exits. Any other process must call it before it opens anything.
     package static func runIfAsked() {
-        let own = CommandLine.arguments
-        guard own.count == 2, own[0] == name, let descriptor = Int32(own[1]) else { return }
+        // The channel's descriptor, and those that the command inherits.
+        let kept = CommandLine.arguments.dropFirst().compactMap { Int32($0) }
+        guard CommandLine.arguments.first == name, let descriptor = kept.first else {
+            _ = GivenDescriptors.all
+            return
+        }
+        GivenDescriptors.keep(only: kept)
         let channel = GuardChannel(descriptor: descriptor)
         guard case .start(let arguments, let deadlineMs)? = channel.receiveOrder() else { _exit(0) }
         // If the owner is still there after this call, it was the parent.

@@ -104,7 +104,7 @@ final class GuardedCommand: Sendable {
         if let input, let pipe { try feed(input, to: pipe.writeEnd) }
         do {
             return try ChildProcess.start(
-                "/proc/self/exe", arguments: [CommandGuard.name, "\(keeping)"],
+                "/proc/self/exe", arguments: [CommandGuard.name] + ([keeping] + GivenDescriptors.all).map(String.init),
                 environment: environment(adding: variables), input: pipe?.readEnd, output: .inherited,
                 inheriting: EndingSignals.ignored, blocksSignals: true, keeping: keeping)
         } catch { throw ChildProcess.StartFailure(program: "the guard of \(program)", errorNumber: error.errorNumber) }
