@@ -15,7 +15,7 @@ from scene import PATIENCE_SECONDS, Scene, children, eventually, is_running, sen
 CASES_AT_ONCE = 8
 # A step that gets no signal ends by itself, but not before every lease and grace is over.
 STEPS = {
-    "polite": """trap 'trap "" TERM INT HUP; sleep 0.3; echo > cleaned; exit' TERM INT HUP; sleep 12 & echo > ready; wait""",
+    "polite": """trap 'trap "" TERM INT HUP; sleep 0.3; echo > cleaned; exit' TERM INT HUP; sleep 12 & echo > ready; wait; echo > cleaned""",
     "stubborn": """trap '' TERM INT HUP; echo > ready; sleep 12""",
 }
 # Each runs the script `$1`, and can be the inner one of another.
