@@ -5,7 +5,7 @@ extension ProcessTests {
     /// The two promises of docs/reference/compatibility.md. The scripts, the lists and the fixtures are in `Tests/Process/Released`.
     @Suite struct ReleasedTests {
         private static let scripts = "\(Project.root)/Tests/Process/Released"
-        static let releases = ["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0"]
+        static let releases = ["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0"]
 
         private func runScript(
             _ name: String, _ arguments: [String], environment: [String: String] = [:], python: String = "python3",
@@ -65,8 +65,15 @@ extension ProcessTests {
             try await readBack(release, way: "celery", python: "\(Project.tools)/python")
         }
 
+        @Test(arguments: releases.dropFirst(6))
+        func `a ring in zones keeps its placement, claims, copies and ids`(release: String) async throws {
+            try await readBack(release, way: "open", python: "python3", script: "seventh_release_data.py")
+        }
+
         /// The processes' clock is set to a minute after the fixture was written, so that nothing in it ever expires.
-        private func readBack(_ release: String, way: String, python: String) async throws {
+        private func readBack(_ release: String, way: String, python: String, script: String = "stored_data.py")
+            async throws
+        {
             let fixture = "\(Self.scripts)/\(release)"
             let directory = try TestDirectory()
             let text = try String(contentsOfFile: "\(fixture)/written-at", encoding: .utf8)
@@ -74,7 +81,7 @@ extension ProcessTests {
             let clock = try await FakeClock(in: directory)
             try clock.set(aheadBySeconds: Int32(writtenAt + 60 - Date().timeIntervalSince1970))
             let output = try await runScript(
-                "stored_data.py", [way, StormoProcess.binary, fixture], environment: clock.environment,
+                script, [way, StormoProcess.binary, fixture], environment: clock.environment,
                 python: python, in: directory)
             #expect(output.contains("are as stored"), "\(output)")
         }

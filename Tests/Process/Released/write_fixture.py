@@ -154,7 +154,8 @@ def main(binary, destination):
         clock.set(fourth_release_data.LEAD_SECONDS)
 
         def start(node, founders):
-            sizes = ("--memtable-bytes", "128KiB", "--journal-segment-bytes", "128KiB")
+            # The small syncs after the last changes must not fill so many segments that these changes are flushed.
+            sizes = ("--memtable-bytes", "128KiB", "--journal-segment-bytes", "1MiB")
             flags = (*sizes, *fifth_release_data.TLS_FLAGS, *fifth_release_data.LEAP_FLAGS)
             start_node(programs, node, *flags, founders=founders, **clock.variables)
 
