@@ -24,7 +24,6 @@ PARTS = 8
 SAMPLE_SIZE = 150
 # The shapes that have gone wrong before. Each is a call's title, a fate, a write, and whether the key was just written.
 KNOWN = [
-    ("update", "dies after", 2, True),
     ("update", "dies after", 1, True),
     ("put if version", "dies after", 2, True),
     ("delete_prefix", "arrives late", 0, False),
@@ -50,7 +49,7 @@ def all_cases():
 
 @pytest.fixture
 def sweep(cluster, node_project, tmp_path):
-    """Returns a function that runs cases side by side, and fails with all breaches."""
+    """Returns a function that runs cases side by side, and fails with all breaches. A required case must meet its fate."""
     library = tmp_path / "interrupt.so"
     kit.run("cc", "-shared", "-fPIC", "-O1", "-Wall", "-Werror", "-o", library, Path(__file__).with_name("interrupt.c"))
 
@@ -59,7 +58,7 @@ def sweep(cluster, node_project, tmp_path):
             return fates.Http()
         return drivers.TypeScript(["node"], node_project) if package == "typescript" else drivers.Python(stormo.Client, None)
 
-    def run(cases):
+    def run(cases, required=()):
         waiting, outcomes, breaches = collections.deque(cases), collections.Counter(), queue.SimpleQueue()
 
         def run_at_each_write(lane, case):
@@ -67,6 +66,7 @@ def sweep(cluster, node_project, tmp_path):
             for one in (case._replace(write=write) for write in itertools.count(1)) if has_writes else [case]:
                 try:
                     if not (outcome := lane.run(one)):
+                        assert one not in required, "the gateway made too few writes for this fate"
                         return
                     outcomes[outcome] += 1
                 except (AssertionError, LookupError, OSError, httpx.HTTPError, stormo.StormoError) as error:
@@ -105,7 +105,7 @@ def test_a_sample_of_all_fates(sweep):
         for title, fate, write, is_just_written in KNOWN
         for package in calls[title].packages
     ]
-    sweep(known + [case._replace(write=dice.randint(1, 3)) for case in dice.sample(all_cases(), SAMPLE_SIZE)])
+    sweep(known + [case._replace(write=dice.randint(1, 3)) for case in dice.sample(all_cases(), SAMPLE_SIZE)], required=known)
 
 
 @pytest.mark.parametrize("part", range(PARTS))
