@@ -19,9 +19,6 @@ from placement import Placement, Survivors
 # The promise holds for requests that begin this long after the fault.
 ONSET_SECONDS = 3
 PROMISED_SECONDS = 5
-# Up to twelve nodes and hundreds of concurrent requests share the cores with other suites.
-LOAD_MARGIN_SECONDS = 3
-REQUEST_SECONDS_MAX = PROMISED_SECONDS + LOAD_MARGIN_SECONDS
 START_SECONDS_MAX = 60
 # How long `status` may take to become right, and the partitions to come to rest.
 SETTLING_SECONDS_MAX = 30
@@ -43,6 +40,8 @@ DISK_MEBIBYTES = 256
 class Trial:
     def __init__(self, program, folder, case):
         self._case, self._findings = case, []
+        # The seconds and the name of the slowest promised request.
+        self._slowest = (0, "none")
         # The soak's small ring and quick balancing would hide what the defaults do.
         self._cluster = Cluster(program, folder, 1, case.shape, DISK_MEBIBYTES, node_flags=("--journal-segment-bytes", "1MiB"))
         self._gateway = self._cluster.servers[GATEWAYS[0]]
@@ -93,6 +92,7 @@ class Trial:
                 self._token = TOKEN
             await self._check_separate_clients()
             await self._check_shared_client()
+            print(f"the slowest request, {self._slowest[1]}, took {self._slowest[0]:.1f} s")
             await asyncio.gather(self._check_listings(), self._check_refusals(), self._check_pause(), self._check_status(), self._check_rest())
             if not has_accounts:
                 await self._check_bystander()
@@ -146,7 +146,7 @@ class Trial:
     async def _start_gateway(self):
         async def silence():
             try:
-                await self._http.get("/health", timeout=REQUEST_SECONDS_MAX)
+                await self._http.get("/health", timeout=PROMISED_SECONDS)
             except httpx.TransportError as error:
                 yield f"the gateway does not listen: {error!r}"
 
@@ -197,7 +197,7 @@ class Trial:
 
     async def _status_of(self, *request, **options):
         try:
-            return (await self._send(*request, timeout=REQUEST_SECONDS_MAX, **options)).status_code
+            return (await self._send(*request, timeout=PROMISED_SECONDS, **options)).status_code
         except httpx.TransportError as error:
             return repr(error)
 
@@ -222,7 +222,7 @@ class Trial:
     async def _check_refusals(self):
         for what, token in (("no token", None), ("a wrong token", "wrong"), ("a revoked token", self._revoked_token)):
             with contextlib.suppress(httpx.TransportError):
-                response = await self._send("GET", GUARDED_PATH, token, timeout=REQUEST_SECONDS_MAX)
+                response = await self._send("GET", GUARDED_PATH, token, timeout=PROMISED_SECONDS)
                 if response.status_code not in (401, 429, 503):
                     self._findings.append(f"a request with {what} got {response.status_code}")
 
@@ -237,12 +237,18 @@ class Trial:
             if (response.status_code, response.headers.get("Retry-After") == "0") != (503, scope == "retries"):
                 self._findings.append(f"a lost key with the scope {scope} got {response.status_code} and {response.headers.get('Retry-After')}")
 
+    async def _perform_promised(self, request, client):
+        began = time.monotonic()
+        failure = await failure_of(request.perform(client))
+        self._slowest = max(self._slowest, (time.monotonic() - began, f"{request.kind} {request.subject}"))
+        return failure
+
     async def _check_separate_clients(self):
         """A client's first write has an idempotency key, and shares its request with no other call."""
 
         async def perform_alone(request):
             async with self._client() as client:
-                return await failure_of(request.perform(client))
+                return await self._perform_promised(request, client)
 
         await self._report("from separate clients", await asyncio.gather(*map(perform_alone, self._promised)))
 
@@ -250,7 +256,7 @@ class Trial:
         """One client combines calls, and those that lack a majority must not hold up the others."""
         async with self._client() as client:
             hopeless = [asyncio.create_task(request.perform(client)) for request in self._requests if request not in self._promised]
-            errors = await asyncio.gather(*(failure_of(request.perform(client)) for request in self._promised))
+            errors = await asyncio.gather(*(self._perform_promised(request, client) for request in self._promised))
             for task in hopeless:
                 task.cancel()
             await asyncio.gather(*hopeless, return_exceptions=True)
@@ -265,7 +271,7 @@ class Trial:
         async def describe(kind):
             (request, error), *_ = failures[kind]
             # The package would tell the gateway's reason only after its default timeout.
-            async with stormo.AsyncClient(self._url, token=self._token, timeout=PROMISED_SECONDS) as client:
+            async with stormo.AsyncClient(self._url, token=self._token, timeout=PROMISED_SECONDS - 1) as client:
                 again = await failure_of(request.perform(client)) or "success"
             count = f"{len(failures[kind])} of {sum(each.kind == kind for each in self._promised)}"
             return f"{kind}: {count} failed {circumstances}, such as {request.subject} ({error}; tried again: {again})"
@@ -283,7 +289,7 @@ class Trial:
         missing, query = set(expected), {"limit": 25, **query}
         while True:
             try:
-                page = (await self._send("GET", path, TOKEN, params=query, timeout=REQUEST_SECONDS_MAX)).raise_for_status().json()
+                page = (await self._send("GET", path, TOKEN, params=query, timeout=PROMISED_SECONDS)).raise_for_status().json()
             except (httpx.HTTPStatusError, httpx.TransportError) as error:
                 is_outage = isinstance(error, httpx.TransportError) or error.response.is_server_error
                 if not (is_outage and self._fault):
@@ -363,10 +369,10 @@ class Trial:
 async def failure_of(request):
     """Returns None if the request succeeds in time, and otherwise the reason."""
     try:
-        async with asyncio.timeout(REQUEST_SECONDS_MAX):
+        async with asyncio.timeout(PROMISED_SECONDS):
             await request
     except TimeoutError:
-        return f"no success within {REQUEST_SECONDS_MAX} s"
+        return f"no success within {PROMISED_SECONDS} s"
     except (stormo.StormoError, httpx.TransportError, work.WrongResult) as error:
         return repr(error)
     return None
