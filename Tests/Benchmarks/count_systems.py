@@ -4,13 +4,11 @@ import asyncio
 import contextlib
 import itertools
 import json
-import os
 import secrets
 import time
 
-from figures_kit import groups, launcher, output
+from drivers import NatsDriver, StormoDriver
 from peer_clients import PeerError
-from peer_systems import System, kill_group, write_nats_settings
 from queue_kit import CONNECTION_ERRORS, Connection
 
 FAILURES = (*CONNECTION_ERRORS, TimeoutError, PeerError)
@@ -26,42 +24,13 @@ async def until_done(attempt, *arguments):
         await asyncio.sleep(RETRY_PAUSE_SECONDS)
 
 
-class Servers(System):
-    """`commands` has the command line of each server. The nodes are n1, n2 and n3."""
-
-    def __init__(self, options, folder, stack):
-        super().__init__(options, folder, stack, keys=1)
-        self.commands, self.running = {}, {}
-
-    def start(self, *names):
-        for name in names:
-            self.running[name] = self.launch(*self.commands[name])
-
-    def kill(self, *names):
-        servers = [self.running.pop(name) for name in names]
-        for server in servers:
-            kill_group(server)
-        for server in servers:
-            server.wait()
-            self.pids.remove(server.pid)
-
-
-class Stormo(Servers):
-    name = "Stormo"
-
+class Stormo(StormoDriver):
     def set_up(self):
-        program, (self.port, *ports) = self.options.program, launcher.free_ports(5)
-        self.version = output(program, "--version").strip()
-        seeds = ",".join(f"127.0.0.1:{port}" for port in ports[:3])
-        self.seeds = ["--seeds", seeds]
-        self.token, self.connections = os.environ.setdefault("ADMIN_TOKEN", secrets.token_hex(16)), []
-        for name, port in zip(("n1", "n2", "n3", "n4"), ports, strict=True):
-            self.commands[name] = launcher.node_command(program, name, f"127.0.0.1:{port}", seeds, data=name)
-        self.commands["gateway"] = launcher.gateway_command(program, f"127.0.0.1:{self.port}", seeds)
-        self.start("n1", "n2", "n3", "gateway")
+        self.connections = []
+        self.start_separately()
 
     async def request(self, method, path, document=None):
-        connection = self.connections.pop() if self.connections else Connection(self.port, self.token)
+        connection = self.connections.pop() if self.connections else Connection(self.ports[0], self.token)
         status, body = await connection.send(method, path, b"" if document is None else json.dumps(document).encode())
         self.connections.append(connection)
         if status >= 300:
@@ -85,7 +54,7 @@ class Stormo(Servers):
 
     async def ring(self, *words):
         pipes = {"stdout": asyncio.subprocess.DEVNULL, "stderr": asyncio.subprocess.PIPE}
-        command = await asyncio.create_subprocess_exec(self.options.program, "ring", *words, *self.seeds, **pipes)
+        command = await asyncio.create_subprocess_exec(self.options.program, "ring", *words, "--seeds", self.seeds, **pipes)
         try:
             _, errors = await command.communicate()
         finally:
@@ -96,29 +65,23 @@ class Stormo(Servers):
 
     async def replace_dead_node(self):
         """Returns the seconds until n4 has every partition of n3."""
-        self.start("n4")
+        self.start_servers("n4")
         await until_done(self.ring, "replace", "n3", "n4", "--dry-run")
         start = time.monotonic()
         await self.ring("replace", "n3", "n4", "--wait")
         return time.monotonic() - start
 
 
-class JetStream(Servers):
+class JetStream(NatsDriver):
     """All requests share a connection to n1. Unlike `NatsSession`, it takes status replies and outlives its server."""
 
-    name = "NATS"
     # A publish that reached a dead leader gets no reply, so this time adds to a pause.
     PUBLISH_SECONDS = 1
 
     def set_up(self):
-        program, ports = self.options.nats, launcher.free_ports(6)
-        (self.version,) = groups(r"v([\d.]+)", output(program, "--version"))
-        self.ports = dict(zip(("n1", "n2", "n3"), ports[:3], strict=True))
-        for (name, port), route in zip(self.ports.items(), ports[3:], strict=True):
-            self.commands[name] = [program, "-c", write_nats_settings(self.folder, name, port, route, ports[3:])]
-        self.port, self.reading, self.connecting = ports[0], None, asyncio.Lock()
+        self.start_cluster(self.options.nats)
+        self.port, self.reading, self.connecting = self.ports["n1"], None, asyncio.Lock()
         self.replies, self.numbers = {}, itertools.count()
-        self.start("n1", "n2", "n3")
 
     async def read(self, reader):
         with contextlib.suppress(*CONNECTION_ERRORS), contextlib.closing(self.writer):
@@ -156,7 +119,7 @@ class JetStream(Servers):
         return body
 
     async def create(self, topic):
-        await self.request(f"$JS.API.STREAM.CREATE.{topic}", {"name": topic, "subjects": [topic], "storage": "file", "num_replicas": 3})
+        await self.request(f"$JS.API.STREAM.CREATE.{topic}", self.stream_settings(topic))
         settings = {"stream_name": topic, "config": {"durable_name": "jobs", "ack_policy": "explicit"}}
         await self.request(f"$JS.API.CONSUMER.DURABLE.CREATE.{topic}.jobs", settings)
 

@@ -96,7 +96,7 @@ class Round:
     async def restart(self):
         self.system.kill("n1", "n2", "n3")
         start, kib = time.monotonic(), loopback_kib()
-        self.system.start("n1", "n2", "n3")
+        self.system.start_servers("n1", "n2", "n3")
         await self.for_each_topic(self.system.publish)
         seconds = time.monotonic() - start
         await asyncio.sleep(SETTLE_SECONDS)

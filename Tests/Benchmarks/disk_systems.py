@@ -22,8 +22,8 @@ import nats
 import peer_systems
 import sites
 import stormo
+from drivers import START_SECONDS_MAX, StormoDriver, System
 from figures_kit import launcher
-from peer_systems import START_SECONDS_MAX, System
 
 FAILURES = (OSError, stormo.StormoError, aiohttp.ClientError, asyncpg.PostgresError, nats.errors.Error)
 # Places in /proc/PID/stat, after the program's name.
@@ -36,7 +36,7 @@ class DelayedSystem(System):
     failures = FAILURES
 
     def __init__(self, options: argparse.Namespace, folder: pathlib.Path, stack: contextlib.AsyncExitStack, delays_ms: list[float]) -> None:
-        super().__init__(options, folder, stack, keys=1)
+        super().__init__(options, folder, stack)
         self.delays_ms = delays_ms
         self.hosts = sites.ADDRESSES if options.sites else ("127.0.0.1",) * 3
 
@@ -66,7 +66,7 @@ class DelayedSystem(System):
                 return await attempt()
             except FAILURES as error:
                 if time.monotonic() > deadline:
-                    raise SystemExit(f"{self.name} is not ready ({error}):\n{(self.folder / 'servers.log').read_text()[-4000:]}") from error
+                    raise self.not_ready(error) from error
                 await asyncio.sleep(0.2)
 
     async def rest(self) -> float:
@@ -75,23 +75,14 @@ class DelayedSystem(System):
         return time.monotonic()
 
 
-class Stormo(DelayedSystem):
+class Stormo(DelayedSystem, StormoDriver):
     """Called through the Python package with its defaults."""
 
-    name = "Stormo"
-
     async def open(self) -> None:
-        ports = launcher.free_ports(3 + self.options.gateways)
-        nodes = [f"{host}:{port}" for host, port in zip(self.hosts, ports[:3], strict=True)]
-        seeds, token = ("--seeds", ",".join(nodes)), os.urandom(16).hex()
-        program = ("env", *([f"STORMO_SECRET={os.urandom(32).hex()}"] if self.options.sites else []), f"ADMIN_TOKEN={token}", self.options.program)
-        for index, address in enumerate(nodes):
-            place = ("--zone", f"z{index}", "--insecure") if self.options.sites else ()
-            self.launch(*program, "node", "--name", f"n{index}", "--listen", address, "--data", f"n{index}", *seeds, *place)
+        self.start_separately(self.options.gateways, self.hosts if self.options.sites else None)
         self.clients = []
-        for address in (f"127.0.0.1:{port}" for port in ports[3:]):
-            self.launch(*program, "gateway", "--listen", address, *seeds)
-            self.client = await self.stack.enter_async_context(stormo.AsyncClient(f"http://{address}", token=token))
+        for port in self.ports:
+            self.client = await self.stack.enter_async_context(stormo.AsyncClient(f"http://127.0.0.1:{port}", token=self.token))
             self.clients.append(self.client)
             await self.once_started(lambda: self.client.put("stock", 10**9))
         await self.once_started(lambda: self.client.create_topic("records"))
@@ -264,8 +255,8 @@ class Nats(DelayedSystem, peer_systems.Nats):
     async def open(self) -> None:
         logging.getLogger("nats").setLevel(logging.CRITICAL)
         self.start()
-        self.create("jobs", subjects=["jobs"])
-        client = await self.stack.enter_async_context(await nats.connect(f"nats://127.0.0.1:{self.ports['n0']}"))
+        self.create_stream("jobs")
+        client = await self.stack.enter_async_context(await nats.connect(self.url))
         self.streams = client.jetstream()
         self.bucket = await self.once_started(lambda: self.streams.key_value("bench"))
         self.jobs = await self.once_started(lambda: self.streams.subscribe("jobs", durable="jobs", manual_ack=True))

@@ -47,7 +47,7 @@ def main():
         stormo.start()
         nats.start()
         readers = [options.tools / "python/bin/python", "-B", HERE / "ordered_readers.py"]
-        urls = [stormo.cluster.url, f"nats://127.0.0.1:{nats.ports['n0']}"]
+        urls = [stormo.cluster.url, nats.url]
         rates = json.loads(output(*readers, *urls, options.rounds, options.batches))
     print(f"Medians of {options.rounds} × {options.batches} batches on {machine()}, with NATS {nats.version}.\n\n{table(rates)}")
 

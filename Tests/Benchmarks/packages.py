@@ -89,7 +89,7 @@ def start_programs(options, folder, stack):
     else:
         nats = Nats(options, folder, stack, keys=1)
         nats.start()
-        commands["nats"] = [*commands["asyncio"][:-2], "nats", f"nats://127.0.0.1:{nats.ports['n0']}"]
+        commands["nats"] = [*commands["asyncio"][:-2], "nats", nats.url]
     programs = {}
     for name, command in commands.items():
         programs[name] = stack.enter_context(subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True))

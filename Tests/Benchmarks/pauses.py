@@ -19,12 +19,12 @@ import tempfile
 import time
 
 from count_systems import FAILURES, JetStream, Stormo, until_done
+from drivers import NODES
 from figures_kit import absolute, machine, markdown, number, positive, progress
 from peer_clients import PeerError
 from queue_kit import prepare_process
 
 TOPIC = "pauses"
-NODES = ("n1", "n2", "n3")
 ROLES = ("primary", "follower")
 PUBLISH_INTERVAL_SECONDS = 0.005
 SETTLE_SECONDS = 1
@@ -51,7 +51,7 @@ class JetStreamLog(JetStream):
     PUBLISH_SECONDS = 0.1
 
     async def create(self, topic):
-        await self.request(f"$JS.API.STREAM.CREATE.{topic}", {"name": topic, "subjects": [topic], "storage": "file", "num_replicas": 3}, 2)
+        await self.request(f"$JS.API.STREAM.CREATE.{topic}", self.stream_settings(topic), 2)
 
     async def replicas(self):
         cluster = json.loads(await self.request(f"$JS.API.STREAM.INFO.{TOPIC}", {}, 1))["cluster"]
@@ -99,7 +99,7 @@ async def pause_ms(system, role):
         del acknowledged[:-1]
         system.kill(victim)
         await publish_for(AFTER_KILL_SECONDS)
-        system.start(victim)
+        system.start_servers(victim)
     publisher.cancel()
     await asyncio.wait([publisher])
     if not has_role:

@@ -8,12 +8,12 @@ import itertools
 import json
 import os
 import random
-import signal
 import socket
 import subprocess
 import time
 
-from figures_kit import HERE, groups, launcher, local_cluster, output, report
+from drivers import NatsDriver, StormoDriver, System
+from figures_kit import HERE, groups, launcher, output, report
 from peer_clients import (
     GrpcSession,
     HttpSession,
@@ -32,65 +32,23 @@ HTTP_KEYS = 10_000
 WARM_UP_SECONDS = 1
 # Gets begin with cold caches, and beside the flushes of earlier puts. Their warm-up and their run are so many times as long.
 GET_STRETCH = 3
-START_SECONDS_MAX = 60
 FILL_CLIENTS = 256
 FILL_BYTES_IN_FLIGHT = 2 << 20
 
 
-def kill_group(server):
-    """Kills a server with its children: nginx's workers, or the process that rewrites Valkey's log."""
-    with contextlib.suppress(ProcessLookupError):
-        os.killpg(server.pid, signal.SIGKILL)
+class LoadedSystem(System):
+    """`start` launches the servers, and `fill` stores the keys in the order of their numbers.
 
+    If its time is over first, `fill` lowers `keys` to the number stored."""
 
-def write_nats_settings(folder, name, port, route, routes):
-    """Returns the configuration file of a JetStream server that syncs every write."""
-    settings = {
-        "server_name": name,
-        "listen": f"127.0.0.1:{port}",
-        "jetstream": {"store_dir": str(folder / name), "sync_interval": "always"},
-        "cluster": {"name": "peers", "listen": f"127.0.0.1:{route}", "routes": [f"nats://127.0.0.1:{to}" for to in routes]},
-    }
-    path = folder / f"{name}.conf"
-    path.write_text(json.dumps(settings, indent=1))
-    return path
-
-
-class System:
-    """`start` launches the servers, and closing `stack` stops them.
-
-    `fill` stores the keys in the order of their numbers. If its time is over first, it lowers `keys` to the number stored."""
-
-    def __init__(self, options, folder, stack, keys, value_bytes=VALUE_BYTES):
-        self.options, self.stack = options, stack
+    def __init__(self, options, folder, stack, keys=1, value_bytes=VALUE_BYTES):
+        super().__init__(options, folder, stack)
         self.keys, self.value_bytes = keys, value_bytes
         self.values, self.records = endless_values(value_bytes), endless_values(RECORD_BYTES)
         self.fill_clients = min(FILL_CLIENTS, FILL_BYTES_IN_FLIGHT // value_bytes, keys)
-        self.folder = folder / self.name
-        self.folder.mkdir()
-        self.pids = []
 
     def tool(self, name):
         return self.options.tools / "bin" / name
-
-    def launch(self, *command, user=None):
-        server = launcher.Process(command, self.folder / "servers.log", cwd=self.folder, start_new_session=True, user=user).start().child
-        self.stack.callback(server.wait)
-        self.stack.callback(kill_group, server)
-        self.pids.append(server.pid)
-        return server
-
-    def wait_for(self, attempt):
-        """Returns the first true result of `attempt`, which may fail while the servers start or elect a leader."""
-        deadline, failure = time.monotonic() + START_SECONDS_MAX, None
-        while time.monotonic() < deadline:
-            try:
-                if result := attempt():
-                    return result
-            except (OSError, PeerError) as error:
-                failure = error
-            time.sleep(0.2)
-        raise SystemExit(f"{self.name} is not ready ({failure}):\n{(self.folder / 'servers.log').read_text()[-4000:]}")
 
     def wrk(self, url, method, connections):
         values = self.folder / "values.jsonl"
@@ -108,8 +66,7 @@ class System:
         return run(self.options.seconds)
 
 
-class Stormo(System):
-    name = "Stormo"
+class Stormo(LoadedSystem, StormoDriver):
     durability = "synced by 2 of 3; a record by every in-sync replica"
     TXN = (
         b"POST /txn HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Type: application/json\r\n"
@@ -117,9 +74,7 @@ class Stormo(System):
     )
 
     def start(self):
-        self.version = output(self.options.program, "--version").strip()
-        self.cluster = self.stack.enter_context(local_cluster(self.options.program, "--apps", "none"))
-        self.pids = [process["pid"] for process in self.cluster.state["processes"]]
+        self.start_supervised()
 
     def fill(self):
         flags = ["--keys", self.keys, "--value-bytes", self.value_bytes, "--duration", f"{self.options.load_seconds}s"]
@@ -172,7 +127,7 @@ class Stormo(System):
         return self.wrk(self.cluster.url, "PUT", connections)
 
 
-class DrivenSystem(System):
+class DrivenSystem(LoadedSystem):
     """A system under a load generator of peer_clients.py. A subclass connects to its leader and defines the clients."""
 
     cas_keys = (b"cas.%d" % number for number in itertools.count())
@@ -206,33 +161,17 @@ class DrivenSystem(System):
         return self.rate(self.connect(), [self.reader(self.random_keys()) for _ in range(in_flight)], GET_STRETCH)
 
 
-class Nats(DrivenSystem):
-    name = "NATS"
+class Nats(DrivenSystem, NatsDriver):
     durability = "synced by 2 of 3 (`sync_interval: always`)"
 
     def start(self):
-        program = self.options.tools / "python/bin/nats-server"
-        (self.version,) = groups(r"v([\d.]+)", output(program, "--version"))
-        ports = launcher.free_ports(6)
-        self.ports = {f"n{index}": port for index, port in enumerate(ports[:3])}
-        for (name, port), route in zip(self.ports.items(), ports[3:], strict=True):
-            self.launch(program, "-c", write_nats_settings(self.folder, name, port, route, ports[3:]))
+        self.start_cluster(self.options.tools / "python/bin/nats-server")
         # A key-value bucket is a stream that keeps the last message of each subject.
-        self.create("KV_bench", subjects=["$KV.bench.>"], max_msgs_per_subject=1, discard="new", allow_rollup_hdrs=True, deny_delete=True)
-        self.create("records", subjects=["records"])
-
-    def manage(self, action, stream, body=b""):
-        with NatsSession(self.ports["n0"]) as session:
-            # Nobody responds before JetStream is up.
-            session.socket.settimeout(2)
-            return json.loads(session.call((f"$JS.API.STREAM.{action}.{stream}".encode(), b"", body)))
-
-    def create(self, stream, **settings):
-        body = json.dumps({"name": stream, "storage": "file", "num_replicas": 3, **settings}).encode()
-        self.wait_for(lambda: self.manage("CREATE", stream, body))
+        self.create_stream("KV_bench", subjects=["$KV.bench.>"], max_msgs_per_subject=1, discard="new", allow_rollup_hdrs=True, deny_delete=True)
+        self.create_stream("records")
 
     def connect(self, stream="KV_bench"):
-        return NatsSession(self.ports[self.wait_for(lambda: self.manage("INFO", stream)["cluster"].get("leader"))])
+        return NatsSession(self.leader_port(f"STREAM.INFO.{stream}"))
 
     def writer(self, keys):
         for key in keys:
@@ -322,7 +261,7 @@ class Etcd(DrivenSystem):
                 raise PeerError(f"{key} is missing")
 
 
-class Valkey(System):
+class Valkey(LoadedSystem):
     name = "Valkey"
     durability = "synced by the primary, received by 1 of 2 replicas (`appendfsync always`, `WAIT 1`)"
 
@@ -360,7 +299,7 @@ class Valkey(System):
         return Result(float(*groups(r'WAIT[^"]*","([\d.]+)"', text)) / 2, None)
 
 
-class Nginx(System):
+class Nginx(LoadedSystem):
     name = "nginx"
     durability = "stores nothing: both rows are a GET of one static file"
 

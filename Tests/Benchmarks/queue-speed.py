@@ -12,17 +12,17 @@ import argparse
 import asyncio
 import contextlib
 import itertools
-import json
 import pathlib
 import re
 import shutil
-import socket
 import statistics
 import subprocess
 import tempfile
 import time
 
-from queue_kit import Cluster, Connection, cpu_seconds, prepare_process
+from drivers import NatsDriver, StormoDriver
+from figures_kit import absolute
+from queue_kit import Connection, cpu_seconds, prepare_process
 
 BATCH = 100
 PUBLISH_BATCH = 500
@@ -37,11 +37,8 @@ def value(number):
     return (b'{"number":%d,"text":"' % number).ljust(200 - len(VALUE_END), b"x") + VALUE_END
 
 
-class Stormo:
-    def __init__(self, cluster):
-        self.cluster = cluster
-        self.pids = cluster.pids("node") + cluster.pids("gateway")
-        self.names = (f"run-{number}" for number in itertools.count())
+class Stormo(StormoDriver):
+    names = (f"run-{number}" for number in itertools.count())
 
     def connect(self):
         return contextlib.closing(Connection(self.cluster.ports[0], self.cluster.token))
@@ -128,66 +125,25 @@ class NatsConnection:
             data += piece
         return data
 
-    async def request(self, subject, document=None):
-        self.publish(subject.encode(), [json.dumps(document).encode() if document else b""])
-        data = await asyncio.wait_for(self.read(b"}\r\n", 1), 5)
-        return json.loads(data[data.index(b"{") : data.rindex(b"}") + 1])
 
-
-class JetStream:
-    def __init__(self, program, folder):
-        self.program, self.folder, self.servers = program, folder, []
-        self.names = (f"run-{number}" for number in itertools.count())
-
-    def __enter__(self):
-        with contextlib.ExitStack() as stack:
-            ports = [stack.enter_context(socket.create_server(("127.0.0.1", 0))).getsockname()[1] for _ in range(6)]
-        self.ports = {f"n{index}": port for index, port in enumerate(ports[:3])}
-        routes = ",".join(f"nats://127.0.0.1:{port}" for port in ports[3:])
-        for (name, port), route in zip(self.ports.items(), ports[3:], strict=True):
-            flags = ["-n", name, "-a", "127.0.0.1", "-p", str(port), "-js", "-sd", self.folder / name, "-l", self.folder / f"{name}.log"]
-            flags += ["--cluster_name", "bench", "--cluster", f"nats://127.0.0.1:{route}", "--routes", routes]
-            self.servers.append(subprocess.Popen([self.program, *flags]))
-        self.pids = [server.pid for server in self.servers]
-        return self
-
-    def __exit__(self, *_):
-        for server in self.servers:
-            server.kill()
-            server.wait()
-
-    async def manage(self, subject, document=None, until=lambda _: True):
-        """Repeats a request of the JetStream API until it succeeds: it fails while a leader is being elected."""
-        answer = None
-        deadline = time.monotonic() + 60
-        while time.monotonic() < deadline:
-            with contextlib.suppress(OSError):
-                async with NatsConnection.open(self.ports["n0"]) as nats:
-                    answer = await nats.request(f"$JS.API.{subject}", document)
-                if "error" not in answer and until(answer):
-                    return answer
-            await asyncio.sleep(0.02)
-        raise RuntimeError(f"{subject}: {answer}")
-
-    async def leader_port(self, subject):
-        answer = await self.manage(subject, until=lambda answer: answer.get("cluster", {}).get("leader"))
-        return self.ports[answer["cluster"]["leader"]]
+class JetStream(NatsDriver):
+    names = (f"run-{number}" for number in itertools.count())
 
     async def fill(self, messages):
-        await self.manage("STREAM.CREATE.jobs", {"name": "jobs", "subjects": ["jobs"], "storage": "file", "num_replicas": 3})
-        async with NatsConnection.open(await self.leader_port("STREAM.INFO.jobs")) as nats:
+        self.create_stream("jobs")
+        async with NatsConnection.open(self.leader_port("STREAM.INFO.jobs")) as nats:
             for first in range(0, messages, PUBLISH_BATCH):
                 numbers = range(first, min(first + PUBLISH_BATCH, messages))
                 nats.publish(b"jobs", map(value, numbers))
                 await nats.read(b"}\r\n", len(numbers))
-        await self.manage("STREAM.INFO.jobs", until=lambda answer: answer["state"]["messages"] == messages)
+        self.manage("STREAM.INFO.jobs", until=lambda answer: answer["state"]["messages"] == messages)
 
     async def consume(self, messages, workers, confirms):
         """Receives and acknowledges the whole stream through a new durable consumer, at that consumer's leader."""
         name, batches = next(self.names), iter(range(messages // BATCH))
         settings = {"durable_name": name, "deliver_policy": "all", "ack_policy": "explicit", "max_ack_pending": 20_000}
-        await self.manage(f"CONSUMER.DURABLE.CREATE.jobs.{name}", {"stream_name": "jobs", "config": settings})
-        port = await self.leader_port(f"CONSUMER.INFO.jobs.{name}")
+        self.manage(f"CONSUMER.DURABLE.CREATE.jobs.{name}", {"stream_name": "jobs", "config": settings})
+        port = self.leader_port(f"CONSUMER.INFO.jobs.{name}")
 
         async def work():
             async with NatsConnection.open(port) as nats:
@@ -204,9 +160,9 @@ class JetStream:
 
         meter = Meter(self.pids)
         await asyncio.gather(*(work() for _ in range(workers)))
-        await self.manage(f"CONSUMER.INFO.jobs.{name}", until=lambda answer: answer["ack_floor"]["stream_seq"] == messages)
+        self.manage(f"CONSUMER.INFO.jobs.{name}", until=lambda answer: answer["ack_floor"]["stream_seq"] == messages)
         result = meter.result()
-        await self.manage(f"CONSUMER.DELETE.jobs.{name}")
+        self.manage(f"CONSUMER.DELETE.jobs.{name}")
         return result
 
 
@@ -285,7 +241,7 @@ async def measure_waiting(stormo, options):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("program")
+    parser.add_argument("program", type=absolute)
     parser.add_argument("--nats-server", default="nats-server")
     parser.add_argument("--messages", type=int, default=200_000, help=f"per run; a multiple of {BATCH}")
     parser.add_argument("--partitions", type=int, default=4)
@@ -297,16 +253,17 @@ def main():
     options = parser.parse_args()
     if options.messages <= 0 or options.messages % BATCH:
         parser.error(f"--messages must be a positive multiple of {BATCH}")
-    if not shutil.which(options.nats_server):
+    if not (nats_server := shutil.which(options.nats_server)):
         parser.error(f"{options.nats_server} is not a program: install the package nats-server")
     prepare_process()
     subprocess.run([options.nats_server, "--version"], check=True)
-    with tempfile.TemporaryDirectory(prefix="stormo-queue-speed-") as folder, Cluster(options.program, folder, 1) as cluster:
-        stormo = Stormo(cluster)
+    with tempfile.TemporaryDirectory(prefix="stormo-queue-speed-") as folder, contextlib.ExitStack() as stack:
+        stormo, jetstream = (kind(options, pathlib.Path(folder), stack) for kind in (Stormo, JetStream))
+        stormo.start_supervised("--gateways", 1)
         # First, while the nodes have no background work left from the large runs.
         asyncio.run(measure_waiting(stormo, options))
-        with JetStream(options.nats_server, pathlib.Path(folder)) as jetstream:
-            asyncio.run(compare(stormo, jetstream, options))
+        jetstream.start_cluster(absolute(nats_server), syncs_always=False)
+        asyncio.run(compare(stormo, jetstream, options))
 
 
 if __name__ == "__main__":
