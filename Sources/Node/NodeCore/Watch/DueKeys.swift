@@ -36,6 +36,6 @@ struct DueKeys {
     }
 
     private func index(of key: Key, atMs: UInt64) -> Int {
-        order.firstIndex(inSortedWhere: { $0.atMs == atMs ? $0.key >= key : $0.atMs > atMs })
+        order.startOfSuffix(where: { $0.atMs == atMs ? $0.key >= key : $0.atMs > atMs })
     }
 }

@@ -35,18 +35,6 @@ struct PrefixMap<Value> {
     }
 
     private func count(upTo bytes: ArraySlice<UInt8>) -> Int {
-        entries.firstIndex(inSortedWhere: { bytes.lexicographicallyPrecedes($0.prefix) })
-    }
-}
-
-extension RandomAccessCollection where Index == Int {
-    /// A binary search for the first element of the suffix for which `isInSuffix` holds; `endIndex` if that is empty.
-    func firstIndex(inSortedWhere isInSuffix: (Element) -> Bool) -> Int {
-        var (low, high) = (startIndex, endIndex)
-        while low < high {
-            let middle = (low + high) / 2
-            if isInSuffix(self[middle]) { high = middle } else { low = middle + 1 }
-        }
-        return low
+        entries.startOfSuffix(where: { bytes.lexicographicallyPrecedes($0.prefix) })
     }
 }

@@ -83,7 +83,7 @@ final class Watch {
 
     /// The states found after a moment, in order, and the moment up to which they are all.
     func states(after time: HybridTime, now: HybridTime, itemsMax: Int, bytesMax: Int) -> ([ScanItem], HybridTime) {
-        let low = order.firstIndex(inSortedWhere: { $0.at > time })
+        let low = order.startOfSuffix(where: { $0.at > time })
         var items: [ScanItem] = []
         var bytes = 0
         for entry in order[low...] {
