@@ -17,6 +17,7 @@ package final class GatewayContext: Sendable {
     let memory: GatewayMemory
     let attendance: AttendanceDesk
     let keyWaits: KeyWaits
+    let feeds: LiveFeeds
     /// Set when the gateway shuts down and takes no new work.
     let draining = StreamEnd()
 
@@ -35,6 +36,8 @@ package final class GatewayContext: Sendable {
         }
         keyWaits = KeyWaits(clientPercent: limits.clientSharePercent)
         memory = GatewayMemory(limits) { [metrics] in metrics.count(.memoryRefusals) }
+        feeds = LiveFeeds(
+            client: client, limits: limits, metrics: metrics, memory: memory, draining: draining, logger: logger)
         waits = ClientSlots(
             "waiting requests", capacity: limits.requestsInFlightMax, clientPercent: limits.clientSharePercent
         ) { [metrics] in metrics.count(.requestsShed) }
@@ -46,8 +49,8 @@ package final class GatewayContext: Sendable {
         throw .forbidden("\(topic) is the audit topic, which only gateways write")
     }
 
-    /// A stream of the events in some topics. The gateway follows them while it has clients, once the stream is part of a
-    /// ``GatewayExtension``.
+    /// A stream of the events in some topics. The gateway follows them while it has clients. List it in a ``GatewayExtension``
+    /// for its metrics.
     /// - Parameters:
     ///   - name: names it in logs and metrics.
     ///   - makeTopics: makes those of the topics that do not exist yet.
@@ -55,8 +58,6 @@ package final class GatewayContext: Sendable {
         _ name: String, of sources: [StreamSource],
         makeTopics: @escaping @Sendable () async throws(ClientError) -> Void
     ) -> StreamFeed {
-        StreamFeed(
-            name: name, sources: sources, client: client, limits: configuration.limits, metrics: metrics,
-            makeTopics: makeTopics, logger: logger)
+        StreamFeed(name: name, sources: sources, feeds: feeds, makeTopics: makeTopics)
     }
 }

@@ -5,7 +5,7 @@ package import Wire
 package struct GatewayExtension: Sendable {
     /// Its calls. No other application has one of the same path and method.
     package var routes: [Route] = []
-    /// Its event streams, which the gateway runs.
+    /// Its event streams, whose clients the gateway's metrics count.
     package var streams: [StreamFeed] = []
     /// Its pages, in the order in which the header of every page lists them.
     package var pages: [Page] = []

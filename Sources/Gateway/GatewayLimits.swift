@@ -37,8 +37,14 @@ package struct GatewayLimits: Sendable, Hashable {
     package var unreadBytesMax = 64 << 10
     /// How long a client may take to close a connection after its last answer, in ms.
     package var lingerMs: UInt64 = 1_000
-    /// Open event streams.
-    package var streamsMax = 5_120
+    /// Open streams of one application.
+    package var streamsMax = 12_800
+    /// Open streams of topics. Each takes about 16 KiB, and one whose client does not read holds a part more.
+    package var topicStreamsMax = 16_384
+    /// What a stream is sent at a time without reserving memory, in bytes. With its framing it fits into 16 KiB.
+    package var streamPartBytes = 16_000
+    /// Bytes of the records that were read lately, which streams that are behind share.
+    package var recentPagesBytes = 64 << 20
     /// Open streams of one ticket: enough for a few tabs and reconnects, and a small part of its token's share.
     package var ticketStreamsMax = 8
     /// Events waiting for one client of a stream: three ticks of a fleet of 10,000. A client that is further behind does not read
@@ -56,9 +62,9 @@ package struct GatewayLimits: Sendable, Hashable {
     package var streamLingerMs: UInt64 = 30_000
     /// Open watches: each holds a request at a node.
     package var watchersMax = 320
-    /// Partitions that all streams of topics follow together: each holds a request at a node.
+    /// Partitions of all topics that streams follow: each holds a request at a node.
     package var topicStreamPartitionsMax = 5_120
-    /// Bytes of batches in one answer to a stream of a topic: what one client may hold in memory for each partition.
+    /// Bytes of batches that streams read at a time, and of events that a stream which is behind is sent at a time.
     package var topicStreamBytesMax = 256 << 10
     /// How long a stream's request for records waits for some, in ms.
     package var topicStreamWaitMs: UInt32 = 10_000
@@ -100,6 +106,7 @@ package struct GatewayLimits: Sendable, Hashable {
     /// Sets the bounds on memory to their shares of `bytes`. With 1 GiB each keeps its default.
     package mutating func divideMemory(_ bytes: Int) {
         (bodyMemoryBytes, pageMemoryBytes, responseMemoryBytes) = (bytes / 4, bytes / 8, bytes / 16 * 3)
+        (topicStreamsMax, recentPagesBytes) = (bytes >> 16, bytes / 16)
         // Each of these holds a page or a body of its own.
         let mebibytes = min(bytes >> 20, 1_024)
         watchersMax = watchersMax * mebibytes / 1_024

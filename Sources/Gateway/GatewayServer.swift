@@ -81,7 +81,6 @@ package struct GatewayServer: Service {
                 tasks.addTask { await services.context.attendance.run() }
                 tasks.addTask { await services.queueHistories.run(services.client) }
                 tasks.addTask { await services.client.sweepQueuesRegularly() }
-                for stream in services.streams { tasks.addTask { await stream.run() } }
                 if let audit = services.audit { tasks.addTask { await audit.run() } }
                 for work in services.extensions.flatMap(\.background) { tasks.addTask { await work() } }
                 if configuration.servesSQS { tasks.addTask { await services.sqsMoves.run() } }
@@ -102,7 +101,7 @@ package struct GatewayServer: Service {
             services.drain()
             Task.detached {
                 try? await Task.sleep(for: .milliseconds(configuration.drainMs))
-                for stream in services.streams { stream.close() }
+                services.context.feeds.close()
                 listener.stopAccepting()
             }
         }

@@ -22,8 +22,9 @@ final class GatewayServices: Sendable {
     let files: StaticFiles
     /// Nil when no topic is configured for it.
     let audit: AuditTrail?
-    /// One slot for each partition that a stream of a topic follows.
-    let topicStreams: ClientSlots
+    let topicStreams: TopicStreams
+    /// One slot for each stream of any kind, so that other requests always find a connection.
+    let openStreams: ClientSlots
     /// See ``BodyAllowance``.
     let largeBodies: ClientSlots
     /// One slot for each stream that a ticket has opened.
@@ -49,8 +50,10 @@ final class GatewayServices: Sendable {
         computedKeys = extensions.compactMap(\.computedKeys)
         recordKeys = extensions.reduce(into: [:]) { $0.merge($1.recordKeys) { first, _ in first } }
         self.monotonicMs = monotonicMs
-        topicStreams = ClientSlots(
-            "followed partitions", capacity: limits.topicStreamPartitionsMax, clientPercent: limits.clientSharePercent
+        topicStreams = TopicStreams(feeds: context.feeds)
+        openStreams = ClientSlots(
+            "connections for streams", capacity: limits.connectionsMax - limits.connectionsMax / 8,
+            clientPercent: limits.clientSharePercent
         ) { context.metrics.count(.streamsRefused) }
         largeBodies = ClientSlots(
             "requests with a body over \(limits.bodyBytesMax) bytes", capacity: limits.largeBodiesMax,

@@ -1,3 +1,4 @@
+import StormoClient
 import Synchronization
 import Wire
 
@@ -53,5 +54,22 @@ final class SharedReads<Question: Hashable & Sendable, Answer: Sendable>: Sendab
             first.done(answer)
             for caller in others { caller.done(answer) }
         }
+    }
+}
+
+extension SharedReads {
+    /// Shares reads that are made by a task on the event loop of `client`.
+    convenience init<Value>(
+        on client: StormoClient, _ read: @escaping @Sendable (Question) async throws(ClientError) -> Value
+    ) where Answer == Result<Value, ClientError> {
+        self.init { question, _, done in
+            Task.detached(executorPreference: client.taskExecutor) {
+                do throws(ClientError) { done(.success(try await read(question))) } catch { done(.failure(error)) }
+            }
+        }
+    }
+
+    func answer(_ question: Question) async -> Answer {
+        await withCheckedContinuation { next in answer(question) { next.resume(returning: $0) } }
     }
 }

@@ -20,7 +20,7 @@ struct HTTPListener: Sendable {
             max: configuration.limits.connectionsMax, metrics: pipeline.value.metrics, logger: pipeline.value.logger)
         self.connections = connections
         socket = try await ServerBootstrap(group: loops)
-            .serverChannelOption(.backlog, value: 256)
+            .serverChannelOption(.backlog, value: 4_096)
             .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
             .serverChannelInitializer { socket in
                 socket.eventLoop.makeCompletedFuture {

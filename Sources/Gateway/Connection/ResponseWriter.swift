@@ -16,8 +16,8 @@ struct ResponseFraming: Equatable {
 struct ResponseWriter: Sendable {
     let channel: any Channel
     let framing: ResponseFraming
-    /// Runs before each part of a stream, and throws to end the stream.
-    var authorize: (@Sendable () async throws -> Void)?
+    /// It is checked before each part of a stream.
+    var access: StreamAccess?
 
     static func writeContinue(to channel: any Channel) {
         channel.writeAndFlush(ByteBuffer(staticString: "HTTP/1.1 100 Continue\r\n\r\n"), promise: nil)
@@ -86,24 +86,16 @@ struct ResponseWriter: Sendable {
         return true
     }
 
-    func send(_ bytes: [UInt8]) async throws { try await send([ByteBuffer(bytes: bytes)]) }
-
-    /// Sends the next part of a stream without copying it. Suspends while the client has not read earlier parts.
-    func send(_ buffers: [ByteBuffer]) async throws {
-        let count = buffers.reduce(0) { $0 + $1.readableBytes }
-        // An empty chunk would end the stream.
-        guard count > 0, !framing.omitsBody else { return }
-        try await authorize?()
+    /// Sends the next part of a stream. Suspends while the client has not read earlier parts.
+    func send(_ bytes: [UInt8]) async throws {
+        guard !bytes.isEmpty, !framing.omitsBody else { return }
+        try await access?.check()
         guard channel.isActive else { throw ChannelError.ioOnClosedChannel }
-        if !framing.isHTTP10 { channel.write(ByteBuffer(string: "\(String(count, radix: 16))\r\n"), promise: nil) }
-        for buffer in buffers { channel.write(buffer, promise: nil) }
-        let end = framing.isHTTP10 ? ByteBuffer() : Self.chunkEnd
+        channel.write(StreamChunk(bytes).buffer(for: framing), promise: nil)
         // Below the channel's high watermark nothing has to wait, which saves a promise for each part.
-        guard channel.isWritable else { return try await channel.writeAndFlush(end).get() }
-        channel.writeAndFlush(end, promise: nil)
+        guard channel.isWritable else { return try await channel.writeAndFlush(ByteBuffer()).get() }
+        channel.flush()
     }
-
-    private static let chunkEnd = ByteBuffer(staticString: "\r\n")
 }
 
 extension ByteCursor {

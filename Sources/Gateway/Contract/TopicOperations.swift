@@ -160,6 +160,9 @@ extension Operation {
             "`reset` means that the stream cannot resume from the given position, for example because the topic was recreated; all records follow. A malformed position also causes `reset`, and the stream then starts at `from`.",
         parameters: [
             topicName, .query("from", .words(["latest", "earliest"]), "Where to start. Default: `latest`."),
+            .query(
+                "key", .text(1...RecordFilter.bytesMax),
+                "Only the records with exactly this key. The stream's position also advances without an event."),
         ] + Parameter.lastEventID,
         answers: [.events([("record", .record), ("reset", .map(.any))]), unknownTopic, invalidTopic])
 }

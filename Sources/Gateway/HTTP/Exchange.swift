@@ -35,7 +35,8 @@ final class Exchange {
     private var grants: Grants?
     /// The ticket in a stream's query, which overrides the credentials in the headers.
     private var ticket: StreamTicket.Presented?
-    private var ticketSlot: ClientSlots.Slot?
+    /// What a stream holds for its connection and for its ticket.
+    private var streamSlots: [ClientSlots.Slot] = []
     private var allowance: BodyAllowance?
     /// The client whose share of memory the response counts against. Nil for pages and probes, which are never refused for it.
     private var client: String?
@@ -88,7 +89,8 @@ final class Exchange {
             self.grants = grants
         }
         if route.isStream, headers.method == .head { return .answered(.events { _ in }) }
-        if let ticket { ticketSlot = try pipeline.ticketStreams.acquire(for: ticket.label) }
+        if let ticket { streamSlots.append(try pipeline.ticketStreams.acquire(for: ticket.label)) }
+        if route.isStream { streamSlots.append(try pipeline.openStreams.acquire(for: identity.name)) }
         if route.body != .none {
             let problem = route.body == .file ? FileBody.problem(with: headers.fields) : headers.bodyProblem
             if let problem { throw problem }
@@ -210,15 +212,16 @@ final class Exchange {
         if isInFlight { pipeline.endRequest(record, response.status, label: sqs?.routeLabel, waitedUs: waitedUs) }
         pipeline.decorate(&response, head.headers, record)
         if let stream = response.stream, let route = record.route, route.role != .open {
-            response.stream = pipeline.authorizing(stream, head.headers, ticket, for: route, grants: grants)
+            response.stream = pipeline.authorizing(
+                stream, head.headers, ticket, for: route, client: client, grants: grants)
         }
-        if let stream = response.stream, let slot = ticketSlot.take() {
-            response.stream = { writer in
-                defer { slot.release() }
+        if let stream = response.stream, !streamSlots.isEmpty {
+            response.stream = { [slots = exchange(&streamSlots, with: [])] writer in
+                defer { for slot in slots { slot.release() } }
                 try await stream(writer)
             }
         }
-        ticketSlot?.release()
+        for slot in streamSlots { slot.release() }
         return response
     }
 }

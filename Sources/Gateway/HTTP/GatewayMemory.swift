@@ -46,9 +46,16 @@ struct GatewayMemory: Sendable {
 
     /// Takes room to render and send the events of `bytes` of stored data; nil if they are small. The stream waits for as long as that
     /// takes, because its client would only connect again.
-    func reserveEvents(bytes: Int, for client: String) async throws -> ClientSlots.Slot? {
-        guard bytes > Self.smallBytesMax else { return nil }
+    func reserveEvents(bytes: Int, for client: String, unlessAtMost smallBytes: Int = Self.smallBytesMax) async throws
+        -> ClientSlots.Slot?
+    {
+        guard bytes > smallBytes else { return nil }
         return try await responses.acquire(for: client, count: responses.fitting(Self.copies * bytes), waitMs: nil)
+    }
+
+    /// The same without waiting; nil if there is no room.
+    func reserveEventsIfFree(bytes: Int, for client: String) -> ClientSlots.Slot? {
+        responses.acquireIfFree(for: client, count: responses.fitting(Self.copies * bytes))
     }
 }
 

@@ -21,6 +21,8 @@ final class Pipeline: Sendable {
     private let deferredAnswers: DeferredAnswers
     private let writeIDs: WriteIDOffer
     let ticketStreams: ClientSlots
+    let openStreams: ClientSlots
+    private let accesses: StreamAccesses
     /// Whether calls need no token as long as the cluster has no users.
     private let isOpen: Bool
     private let date = DateHeader()
@@ -53,6 +55,7 @@ final class Pipeline: Sendable {
         client = services.client
         deferredAnswers = DeferredAnswers(store: client)
         (writeIDs, ticketStreams) = (services.writeIDs, services.ticketStreams)
+        (openStreams, accesses) = (services.openStreams, StreamAccesses(pauseMs: configuration.limits.watchPauseMs))
         hosts = HostCheck(configuration)
         largeBodies = services.largeBodies
         sqs = configuration.servesSQS ? SQSService(services.context, moves: services.sqsMoves) : nil
@@ -179,26 +182,18 @@ final class Pipeline: Sendable {
     /// with grants also checks while it is silent.
     func authorizing(
         _ stream: @escaping Response.Stream, _ headers: RequestHeaders, _ ticket: StreamTicket.Presented?,
-        for route: Route, grants: Grants?
+        for route: Route, client: String?, grants: Grants?
     ) -> Response.Stream {
-        let authorize: @Sendable () async throws -> Void = { [self] in
-            try await authorizeAgain(headers, ticket, for: route, grants: grants)
-        }
-        let pauseMs = configuration.limits.watchPauseMs
-        return { plain in
-            let writer = ResponseWriter(channel: plain.channel, framing: plain.framing, authorize: authorize)
-            guard grants != nil else { return try await stream(writer) }
-            try await withThrowingTaskGroup(of: Void.self) { group in
-                defer { group.cancelAll() }
-                group.addTask { try await stream(writer) }
-                group.addTask {
-                    while true {
-                        try await Task.sleep(for: .milliseconds(pauseMs))
-                        try await authorize()
-                    }
-                }
-                try await group.next()
+        let key = StreamAccesses.Key(
+            route: route.path, client: client, grants: grants, isLocal: headers.isLocal,
+            secrets: [headers.fields[.authorization], headers.fields[.cookie], ticket?.text])
+        return { [self] plain in
+            var writer = plain
+            writer.access = accesses.add(plain.channel, for: key) { [self] in
+                try await authorizeAgain(headers, ticket, for: route, grants: grants)
             }
+            defer { accesses.remove(plain.channel, for: key) }
+            try await stream(writer)
         }
     }
 

@@ -232,9 +232,9 @@ struct RecordRoutes {
     private func stream(_ call: Call) async throws -> Response {
         let topic = try TopicRoutes.name(call)
         let start = try call.query.word("from", Start.self) ?? .latest
-        let stream = TopicStream(services: services, topic: topic)
-        let beginning = try await stream.beginning(
-            at: start == .earliest ? .earliest : .latest, lastEventID: call.lastEventID)
-        return try stream.response(to: call, from: beginning)
+        let key = call.query["key"].map { Array($0.utf8) }
+        guard key?.isEmpty != true else { throw Problem.invalidParameter("key", "expected at least 1 byte") }
+        return try await services.topicStreams.response(
+            to: call, topic: topic, filter: key.map(StreamFilter.key) ?? .all, fromEarliest: start == .earliest)
     }
 }

@@ -26,6 +26,9 @@ enum ServerSentEvent {
     /// somebody who is cut off before the first event still resumes here.
     static func opening(id: String, retryMs: Int) -> [UInt8] { Array("retry: \(retryMs)\nid: \(id)\n\n".utf8) }
 
+    /// Moves the client's position without an event.
+    static func position(id: String) -> [UInt8] { Array("id: \(id)\n\n".utf8) }
+
     /// Keeps a silent connection open.
     static let comment = Array(":\n\n".utf8)
 }

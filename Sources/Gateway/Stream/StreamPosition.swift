@@ -41,9 +41,6 @@ struct StreamPosition: Sendable, Hashable {
         return sum
     }
 
-    /// Whether nothing lies between the two.
-    func isLevel(with other: StreamPosition) -> Bool { distance(to: other) == 0 && other.distance(to: self) == 0 }
-
     /// `life-12.0.7-3.4`: hexadecimal life, then per topic its partitions' next offsets in base 36.
     var text: String {
         var text = String(incarnation, radix: 16)
@@ -56,6 +53,9 @@ struct StreamPosition: Sendable, Hashable {
         }
         return text
     }
+
+    /// A generous estimate of the length of `text`.
+    var textBytesMax: Int { offsets.reduce(8) { $0 + 1 + 8 * $1.count } }
 
     /// Reads back what `text` wrote; nil for any other text and for another number of topics.
     init?(_ text: String, topics: Int) {

@@ -1,4 +1,5 @@
 import JSON
+import StormoClient
 package import Wire
 
 /// A topic that is streamed as events of one name.
@@ -13,6 +14,7 @@ package struct StreamSource: Sendable {
     /// What its events are about; nil if only `read:*:*` lets a client with grants see them.
     let subject: Subject?
     private var shown: (@Sendable ([UInt8]) -> [UInt8])?
+    private var showsWholeRecords = false
 
     /// The member of an event that names a resource, as a string or a number.
     package struct Subject: Sendable {
@@ -54,25 +56,19 @@ package struct StreamSource: Sendable {
         return source
     }
 
-    /// A record as an event; nil for one whose value is not JSON.
-    /// - Parameter findsResource: whether a client filters by grants, for which the value must be parsed.
-    func event(of record: PositionedValue, findsResource: Bool) -> StreamRecord? {
-        guard JSONCheck.isValid(record.value) else { return nil }
-        return StreamRecord(
-            offset: record.offset, name: event, json: shown?(record.value) ?? record.value, trace: record.trace,
-            resource: findsResource ? subject?.name(in: record.value) : nil)
+    /// A topic of any records, each with its place, key and headers.
+    static func records(of topic: String) -> StreamSource {
+        var source = StreamSource(topic: topic, event: "record")
+        source.showsWholeRecords = true
+        return source
     }
 
-    /// Whether a client that is limited to some resources may see an event.
-    func shows(_ record: StreamRecord, to reader: Identity) -> Bool {
-        guard let subject, let name = record.resource else { return false }
-        return reader.may(.read, subject.kind, name)
-    }
-
-    /// A record's place and value.
-    struct PositionedValue {
-        let offset: Offset
-        let value: [UInt8]
-        let trace: TraceContext?
+    /// The JSON of a record's event; nil for a record that has none, because its value is not JSON.
+    func data(of found: PositionedRecord) -> [UInt8]? {
+        let value = found.record.value
+        guard showsWholeRecords else { return JSONCheck.isValid(value) ? shown?(value) ?? value : nil }
+        var json = JSONWriter(capacity: value.count + 256)
+        RecordDocument.write(found, to: &json)
+        return json.bytes
     }
 }

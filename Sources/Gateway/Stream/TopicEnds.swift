@@ -3,19 +3,29 @@ package import Wire
 
 /// A topic's life and the present end of each of its partitions.
 package struct TopicEnds: Sendable {
-    /// Its id; nil when it does not exist.
-    package let id: TopicID?
+    /// Nil when it does not exist.
+    let info: TopicInfo?
     /// Next offsets by partition.
     package let offsets: [Offset]
 
+    /// Its id; nil when it does not exist.
+    package var id: TopicID? { info?.id }
+
+    var shape: TopicShape { TopicShape(info) }
+
     /// Asks for them.
     package static func of(_ topic: String, by client: StormoClient) async throws(ClientError) -> TopicEnds {
-        guard let info = try await client.topic(topic) else { return TopicEnds(id: nil, offsets: []) }
-        var offsets: [Offset] = []
-        for partition in 0..<info.configuration.partitions {
-            offsets.append(try await client.fetch(topic, partition: partition, offset: .max).nextOffset)
+        guard let info = try await client.topic(topic) else { return TopicEnds(info: nil, offsets: []) }
+        return TopicEnds(
+            info: info, offsets: try await find(.latest, in: info.partitions.indices, of: topic, by: client))
+    }
+
+    static func find(_ place: OffsetQuery, in partitions: Range<Int>, of topic: String, by client: StormoClient)
+        async throws(ClientError) -> [Offset]
+    {
+        try await pipelined(Array(partitions), inFlightMax: 16) { partition throws(ClientError) -> Offset in
+            try await client.find(topic, partition: UInt32(partition), place).offset
         }
-        return TopicEnds(id: info.id, offsets: offsets)
     }
 
     /// As `TopicTail` wants them.
@@ -23,5 +33,21 @@ package struct TopicEnds: Sendable {
         var positions: [UInt32: Offset] = [:]
         for (partition, offset) in offsets.enumerated() { positions[UInt32(partition)] = offset }
         return positions
+    }
+}
+
+/// What a feed has to know of a topic.
+struct TopicShape: Sendable {
+    /// Nil when it does not exist.
+    let id: TopicID?
+    /// By partition.
+    let epochs: [LogEpoch]
+
+    init(_ info: TopicInfo?) { (id, epochs) = (info?.id, info?.partitions.map(\.epoch) ?? []) }
+}
+
+extension StreamPosition {
+    init(_ ends: [TopicEnds]) {
+        self.init(incarnation: Self.incarnation(of: ends.map(\.id)), offsets: ends.map(\.offsets))
     }
 }

@@ -473,8 +473,13 @@ import WireTransport
             #expect(bad.status == "422" && bad.code == "invalid_parameter", "\(bad.text)")
             let only = try follower(port, "/topics/t/stream")
             #expect((await only.receive(until: "\r\n\r\n")).contains(" 200 "))
-            let second = try await call(port, "GET /topics/t/stream")
+            let sharing = try follower(port, "/topics/t/stream")
+            #expect((await sharing.receive(until: "\r\n\r\n")).contains(" 200 "))
+            #expect(try await call(port, "GET /topics/t/stream?key=").status == "422")
+            try await make(port, "other", partitions: 2)
+            let second = try await call(port, "GET /topics/other/stream")
             #expect(second.status == "503" && second.code == "overloaded", "\(second.text)")
+            withExtendedLifetime((only, sharing)) {}
         }
     }
 

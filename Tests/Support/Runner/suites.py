@@ -88,6 +88,7 @@ def script_suites(program, earlier_program):
         tests_in("RetrySweep/sample", "PythonClient/test_sweep.py", "not test_whole_sweep"),
         *(tests_in(f"RetrySweep/whole/{part}", "PythonClient/test_sweep.py", f"test_whole_sweep[{part}]", 1200) for part in range(8)),
         tests_in("Guard", "Guard"),
+        tests_in("Streams", "Streams"),
         tests_in("MAVLinkBridge", "MAVLinkBridge"),
         tests_in("OrderedCopy", "OrderedCopy", seconds_max=400),
         tests_in("Recipes/go", "Recipes", "test_go_client", 400),

@@ -110,9 +110,9 @@ enum GatewaySettings {
         "Open connections. Further ones wait until one closes. Default: what the limit of open files allows, at most 16384."
     )
     static let streamsMax = Setting.integer(
-        .gateway, "streams-max", default: 5_120, in: 1...1_000_000, unit: "streams",
-        "Open event streams of the applications. Further ones are refused as overloaded. Those of topics hold a partition each, of which there are "
-            + "5,120.")
+        .gateway, "streams-max", default: 12_800, in: 1...1_000_000, unit: "streams",
+        "Open event streams of one application. Further ones are refused as overloaded. Streams of topics are bounded by connections-max "
+            + "and memory instead.")
     static let watchesMax = Setting.integer(
         .gateway, "watches-max", default: 320, in: 1...1_000_000, unit: "watches",
         "Open watches of keys. Further ones are refused as overloaded; each holds a request at a node. Unless given, fewer "

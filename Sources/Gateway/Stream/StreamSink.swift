@@ -1,0 +1,122 @@
+import NIOCore
+import Synchronization
+
+/// Bytes of a stream's body, framed once for all connections that get them.
+struct StreamChunk: Sendable {
+    private let framed: ByteBuffer
+    private let plain: ByteBuffer
+
+    init(_ bytes: [UInt8]) {
+        precondition(!bytes.isEmpty, "an empty chunk would end the stream")
+        let size = "\(String(bytes.count, radix: 16))\r\n"
+        var buffer = ByteBufferAllocator().buffer(capacity: size.utf8.count + bytes.count + 2)
+        buffer.writeString(size)
+        buffer.writeBytes(bytes)
+        buffer.writeStaticString("\r\n")
+        framed = buffer
+        plain = buffer.getSlice(at: size.utf8.count, length: bytes.count) ?? ByteBuffer()
+    }
+
+    func buffer(for framing: ResponseFraming) -> ByteBuffer { framing.isHTTP10 ? plain : framed }
+}
+
+/// The connection of one stream. Its own task writes to it while it is behind, and its feed while that task waits.
+final class StreamSink: Hashable, Sendable {
+    /// How many connections an event loop writes to before it serves other requests again.
+    private static let writesAtOnce = 1_024
+
+    private struct State {
+        var isWoken = false
+        var waiter: UnsafeContinuation<Void, Never>?
+        var releasedAt: StreamPosition?
+    }
+
+    let writer: ResponseWriter
+    private let loop: any EventLoop
+    private let hasEnded = Atomic(false)
+    private let state = Mutex(State())
+
+    init(_ writer: ResponseWriter) { (self.writer, loop) = (writer, writer.channel.eventLoop) }
+
+    static func == (left: StreamSink, right: StreamSink) -> Bool { left === right }
+    func hash(into hasher: inout Hasher) { hasher.combine(ObjectIdentifier(self)) }
+
+    // MARK: The stream's task
+
+    var isEnded: Bool { hasEnded.load(ordering: .acquiring) }
+
+    /// Nothing is written from here on, because the connection may already carry another response.
+    func end() {
+        hasEnded.store(true, ordering: .releasing)
+        wake()
+    }
+
+    /// Returns after the next `wake`, or at once if one has come since the last wait.
+    func wait() async {
+        await withUnsafeContinuation { waiter in
+            let isWoken = state.withLock { state in
+                if !state.isWoken { state.waiter = waiter }
+                return exchange(&state.isWoken, with: false)
+            }
+            if isWoken { waiter.resume() }
+        }
+    }
+
+    func wake() {
+        state.withLock { state in
+            state.isWoken = state.waiter == nil
+            return state.waiter.take()
+        }?.resume()
+    }
+
+    /// Hands the stream back to its task.
+    func release(at position: StreamPosition) {
+        state.withLock { $0.releasedAt = position }
+        wake()
+    }
+
+    /// Waits for `release`; nil if the stream ends first.
+    func waitForRelease() async -> StreamPosition? {
+        while !isEnded {
+            if let position = state.withLock({ $0.releasedAt.take() }) { return position }
+            await wait()
+        }
+        return nil
+    }
+
+    /// Returns when the socket has taken all that was written.
+    func drain() async throws { try await writer.channel.writeAndFlush(ByteBuffer()).get() }
+
+    // MARK: Writing
+
+    /// Writes chunks to connections, and returns those that have not taken theirs whole. Each event loop is woken once.
+    static func write(_ writes: [(sink: StreamSink, chunk: StreamChunk)]) async -> [StreamSink] {
+        if writes.count <= writesAtOnce, writes.allSatisfy({ $0.sink.loop.inEventLoop }) {
+            return writes.filter { !$0.sink.write($0.chunk) }.map(\.sink)
+        }
+        let results = Dictionary(grouping: writes) { ObjectIdentifier($0.sink.loop) }.values.map { writes in
+            let loop = writes[0].sink.loop
+            return loop.flatSubmit { write(writes[...], on: loop) }
+        }
+        var blocked: [StreamSink] = []
+        for result in results { blocked += (try? await result.get()) ?? [] }
+        return blocked
+    }
+
+    private static func write(_ writes: ArraySlice<(sink: StreamSink, chunk: StreamChunk)>, on loop: any EventLoop)
+        -> EventLoopFuture<[StreamSink]>
+    {
+        let blocked = writes.prefix(writesAtOnce).filter { !$0.sink.write($0.chunk) }.map(\.sink)
+        let rest = writes.dropFirst(writesAtOnce)
+        guard !rest.isEmpty else { return loop.makeSucceededFuture(blocked) }
+        // A task that is due at once would run before the loop looks at its sockets.
+        return loop.flatScheduleTask(in: .microseconds(50)) { write(rest, on: loop) }.futureResult.map { blocked + $0 }
+    }
+
+    /// Returns whether the socket has taken all bytes.
+    private func write(_ chunk: StreamChunk) -> Bool {
+        guard !isEnded, !writer.framing.omitsBody else { return true }
+        writer.channel.writeAndFlush(chunk.buffer(for: writer.framing), promise: nil)
+        return (try? writer.channel.syncOptions?.getOption(.bufferedWritableBytes)) == 0
+    }
+}

@@ -1,0 +1,80 @@
+"""Many event streams in one thread."""
+
+import json
+import selectors
+import socket
+import time
+
+import kit
+
+OPENING_MAX = 256
+
+
+class Stream:
+    """It asks in HTTP/1.0, so that its body has no chunks."""
+
+    def __init__(self, path, token=kit.TOKEN):
+        self.path, self.token = path, token
+        self.values, self.resets, self.last_id = [], 0, None
+
+    def connect(self, gateway, receive_bytes=None):
+        self.socket, self.status, self.unread, self.has_ended = socket.socket(), None, b"", False
+        if receive_bytes:
+            self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, receive_bytes)
+        self.socket.connect(("127.0.0.1", gateway.port))
+        headers = {"Host": "localhost", "Authorization": self.token and f"Bearer {self.token}", "Last-Event-ID": self.last_id}
+        lines = "".join(f"{name}: {value}\r\n" for name, value in headers.items() if value)
+        self.socket.sendall(f"GET {self.path} HTTP/1.0\r\n{lines}\r\n".encode())
+        return self
+
+    def read(self):
+        try:
+            data = self.socket.recv(1 << 20)
+        except ConnectionResetError:
+            data = b""
+        self.has_ended = not data
+        self.unread += data
+        if self.status is None:
+            if b"\r\n\r\n" not in self.unread:
+                return
+            head, _, self.unread = self.unread.partition(b"\r\n\r\n")
+            self.status = int(head.split()[1])
+        *events, self.unread = self.unread.split(b"\n\n")
+        for event in events:
+            fields = dict(line.partition(": ")[::2] for line in event.decode().split("\n"))
+            self.last_id = fields.get("id", self.last_id)
+            self.resets += fields.get("event") == "reset"
+            if fields.get("event") == "record":
+                self.values.append(json.loads(fields["data"])["value"])
+
+
+class Crowd:
+    def __init__(self):
+        self.selector = selectors.DefaultSelector()
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        for key in self.selector.get_map().values():
+            key.fileobj.close()
+
+    def add(self, stream):
+        self.selector.register(stream.socket, selectors.EVENT_READ, stream)
+
+    def open(self, streams, gateway):
+        for start in range(0, len(streams), OPENING_MAX):
+            part = streams[start : start + OPENING_MAX]
+            for stream in part:
+                self.add(stream.connect(gateway))
+            self.read_until("the streams are open", lambda stream: stream.status and (stream.last_id or stream.status != 200), part)
+
+    def read_until(self, what, condition, streams):
+        deadline = time.monotonic() + kit.PATIENCE_SECONDS
+        while streams := [stream for stream in streams if not condition(stream)]:
+            assert time.monotonic() < deadline, f"{len(streams)} streams waited in vain until {what}"
+            for key, _ in self.selector.select(0.1):
+                key.data.read()
+                if key.data.has_ended:
+                    self.selector.unregister(key.fileobj)
+                    key.fileobj.close()
