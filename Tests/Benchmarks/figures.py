@@ -160,17 +160,6 @@ def failover():
     return [rows]
 
 
-def streams():
-    idle, active = sized((10_000, 1_000), (100, 10))
-    limits = {"STORMO_GATEWAY_STREAMS_MAX": "15000", "STORMO_GATEWAY_CONNECTIONS_MAX": "15000"}
-    with local_cluster(options.program, "--at-once", 5, **limits) as cluster:
-        text = output(HERE / "streams.py", cluster.url, "--idle", idle, "--active", active, "--seconds", sized(15, 2))
-    idle_kib, mib = groups(r"idle clients \((-?\d+) KiB each\), (\d+) with", text)
-    events, delay = groups(r"([\d,]+) a second, the latest (\d+) ms", text)
-    header = ["idle clients", "active clients", "KiB per idle client", "gateway MiB", "events per second", "worst delay ms"]
-    return [[header, [f"{idle:,}", f"{active:,}", idle_kib, mib, events, delay]]]
-
-
 def alerts():
     floors, warm_up, seconds = sized((100_000, 45, 90), (1_000, 1, 2))
     with local_cluster(options.program, "--apps", "energy") as cluster:
@@ -225,7 +214,7 @@ def replace_in_page(table):
     pages[0].write_text(pattern.sub(lambda _: table, pages[0].read_text()))
 
 
-SECTIONS = {section.__name__: section for section in (keys, topics, gateway, failover, streams, alerts, fleet, simulator)}
+SECTIONS = {section.__name__: section for section in (keys, topics, gateway, failover, alerts, fleet, simulator)}
 # The page takes the rates of keys and of HTTP from peers.py, and the simulator's speed matters only to contributors.
 UNPUBLISHED = {"keys", "gateway", "simulator"}
 
