@@ -59,6 +59,18 @@ test("a watch that is cut off in its initial state starts again, and ends with i
   assert.deepEqual(states, [[["kept", "é😀"]]]);
 });
 
+test("a quiet stream resumes at its keep-alive, and an older gateway ends it", async () => {
+  // The second connection ends before the `reset` that would explain its opening position.
+  const connections = [bytewise("retry: 2000\nid: 5\n\nid: 8\n\n"), bytewise("retry: 2000\nid: 0\n\n")];
+  const { client, sent } = scripted(...connections, json({ code: "invalid_parameter" }, 422));
+  await assert.rejects(client.follow("t", { key: "k", after: "4" }).next(), { name: "Refused", status: 422 });
+  assert.deepEqual(sent.map(({ headers }) => headers["Last-Event-ID"]), ["4", "8", "8"]);
+  assert.deepEqual([...new Set(sent.map(({ url }) => new URL(url).search))], ["?from=latest&key=k"]);
+  await assert.rejects(client.follow("t", { key: null }).next(), stormo.Refused);
+  assert.equal(new URL(sent.at(-1).url).search, "?from=latest");
+  assert.throws(() => client.follow("t", { key: 1042 }), /key must be of type string/);
+});
+
 test("a waiter keeps its place, and a hanging renewal loses the lock", async () => {
   const later = (request) => request.url.endsWith("renew") ? hang(request) : Response.json({ token: "t" });
   const { client, sent } = scripted(json({ code: "lock_held", place: 17 }, 409), later);

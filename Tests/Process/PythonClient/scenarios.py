@@ -24,6 +24,8 @@ from stormo import (
 
 TOMORROW = datetime.now(timezone(timedelta(hours=2))).replace(microsecond=0) + timedelta(days=1)
 EMPTY = {"ready": 0, "in_flight": 0, "delayed": 0}
+# Each of its signs means something else in a URL.
+ODD_KEY = "a&b=c +%2F/é?#"
 
 
 class AnyOrder:
@@ -221,6 +223,20 @@ def table(n):
             Step("watch_key", n, keep="events"),
             Step("next", Kept("events"), gives={"key": n}),
             Step("next", Kept("events"), gives={"kind": "synced"}),
+        ],
+        "a stream of one key has only its records, also after its gateway is killed": [
+            Step("create_topic", n, partitions=3),
+            Step("publish_many", n, [NewRecord(number, key=key) for number, key in enumerate([None, "a", ODD_KEY, f"{ODD_KEY}2", ODD_KEY])]),
+            Step("follow", n, key=ODD_KEY, start="earliest", keep="records"),
+            Step("next", Kept("records"), gives={"key": ODD_KEY, "value": 2}, keep="first"),
+            Step("next", Kept("records"), gives={"value": 4}),
+            Step("kill_first_gateway"),
+            Step("publish_many", n, [NewRecord(5, key="a"), NewRecord(6, key=ODD_KEY)]),
+            Step("next", Kept("records"), gives={"value": 6}),
+            Step("follow", n, key=ODD_KEY, after=Kept("first", "position"), keep="later"),
+            Step("next", Kept("later"), gives={"value": 4}),
+            Step("follow", n, key="", start="earliest", keep="empty"),
+            Step("next", Kept("empty"), raises={"name": "Refused", "code": "invalid_parameter"}),
         ],
         "a lock renews itself, fences writes and reports its loss": [
             Step("enter", n, owner="me", ttl=3, keep="lock"),

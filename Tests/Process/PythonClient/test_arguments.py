@@ -34,6 +34,8 @@ CASES = [
     ("publish", ["t", 1], {"headers": {"n": 5}}, "headers['n'] must be a string or bytes or a list, not int", TypeError),
     ("publish_many", ["t", [{"a": 1}]], {}, "records[0] must be NewRecord, not dict", AttributeError),
     ("read", ["t", 0], {"wait": math.inf}, "wait must be finite, not inf", OverflowError),
+    ("follow", ["t"], {"key": 1042}, "key must be a string or None, not int", TypeError),
+    ("follow", ["t"], {"key": b"\xff"}, "key must be a string or None, not bytes", TypeError),
     ("lock", ["l"], {"wait": MINUTE}, "wait must be", TypeError),
     ("ack", ["q", ["receipt"]], {}, "messages[0] must be Message, not str", AttributeError),
     ("create_queue", ["q", "t"], {"max_run": math.inf, "ack_wait": 0}, "ack_wait must be a number of seconds", ValueError),

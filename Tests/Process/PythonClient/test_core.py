@@ -174,6 +174,16 @@ def test_a_stream_resumes_at_its_opening_position_and_outlasts_an_outage():
     assert script.time > script.session.timeout
 
 
+def test_a_quiet_stream_resumes_at_its_keep_alive_and_an_older_gateway_ends_it():
+    # The second connection ends before the `reset` that would explain its opening position.
+    script = Script(stream(b"retry: 2000\nid: 5\n\n", b"id: 8\n\n"), stream(b"retry: 2000\nid: 0\n\n"), problem(422, "invalid_parameter"))
+    with pytest.raises(stormo.Refused) as refusal:
+        next(script.items(_topics.follow(script.session, "t", key="k", after="4")))
+    assert refusal.value.status == 422
+    assert [send.headers["Last-Event-ID"] for _, send in script.sent] == ["4", "8", "8"]
+    assert {send.target for _, send in script.sent} == {"/topics/t/stream?from=latest&key=k"}
+
+
 def test_events_are_the_same_wherever_the_bytes_are_split():
     text = put_event("é\u2028".encode()) + b":\n\n" + put_event(b"b")
     for cut in range(len(text)):

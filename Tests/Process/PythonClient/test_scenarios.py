@@ -23,7 +23,7 @@ SHELLS = {
     "shared subclasses": variants.CrowdedWithSubclasses,
 }
 # Each package runs the whole table. Its second runtime differs only in how it runs handlers, or in its `fetch`.
-SELECTIONS = {"sync": "", "node": "", "asyncio": "^a worker", "deno": "values|lost response|another gateway"}
+SELECTIONS = {"sync": "", "node": "", "asyncio": "^a worker|^a stream of one key", "deno": "values|lost response|another gateway"}
 # Only gets, puts, deletes and publishes share requests, and the scenarios with time limits add no kind of argument.
 SHARING = "values|conditions|mistakes|^transactions|lost response|another gateway|owns"
 SELECTIONS |= {"subclasses": "^(?!.*(time limit|died|renews))", "shared": SHARING, "shared subclasses": SHARING}

@@ -66,7 +66,7 @@ export const record = { ...content, value: anything };
 export const delayedRecord = { ...record, ...timing };
 export const read = { offset: number, time: date, limit: number, wait: number, signal, ...timed };
 export const readRange = { since: date, until: date, signal, ...timed };
-export const follow = { start, after: text, onLoss: callback, signal };
+export const follow = { start, after: text, onLoss: callback, key: text, signal };
 export const putSchedule = { ...content, cron: text, timeZone: text, missed: oneOf("one", "skip", "all"), ...timed };
 // These members are not options, so no error lists them.
 for (const rules of [publish, record]) Object.defineProperties(rules, { delay: { value: notNow }, at: { value: notNow } });

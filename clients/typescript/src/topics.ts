@@ -58,6 +58,8 @@ export interface FollowOptions extends Abortable {
   after?: string;
   /** Takes the error for a gap, so that the stream continues instead of throwing it. */
   onLoss?: (loss: RecordsLost) => void;
+  /** Yields only the records that have exactly this key. A gateway before 0.8.0 refuses it, which throws Refused. */
+  key?: string;
 }
 
 export function contentOf(document: Document): Content {
@@ -210,12 +212,21 @@ export async function read<T = Value>(
 export function follow<T = Value>(
   this: Connected,
   topic: string,
-  { start = "latest", after, onLoss, signal }: FollowOptions = {},
+  { start = "latest", after, onLoss, key, signal }: FollowOptions = {},
 ): AsyncGenerator<StreamedRecord<T>, void> {
   let position = after;
+  let awaitsOpening = true;
+  function resumePosition(): string | undefined {
+    awaitsOpening = true;
+    return position;
+  }
   function translate({ name, id, document }: ServerEvent): StreamedRecord[] {
+    if (id === undefined) return [];
+    const isOpening = awaitsOpening;
+    awaitsOpening = false;
     // An opening position must not replace a known one: the `reset` that explains a difference may be cut off.
-    if (id === undefined || (!name && position !== undefined)) return [];
+    // A later position without an event is a keep-alive, which has passed only the records of other keys.
+    if (isOpening && !name && position !== undefined) return [];
     position = id;
     if (name === "reset") {
       const loss = new RecordsLost(`the stream of topic ${topic} has a gap: its position no longer exists`, document);
@@ -225,6 +236,7 @@ export function follow<T = Value>(
     }
     return name === "record" ? [{ ...recordOf(document), position }] : [];
   }
-  const subscription = { resumePosition: () => position, translate };
-  return subscribe(this.session, `${topicPath(topic)}/stream`, { from: start }, subscription, signal);
+  // A null from a program without types means no key, and must not become the text "null".
+  const query = { from: start, key: key ?? undefined };
+  return subscribe(this.session, `${topicPath(topic)}/stream`, query, { resumePosition, translate }, signal);
 }

@@ -253,13 +253,19 @@ class _Records:
         self._topic = topic
         self._position = position
         self._on_loss = on_loss
+        self._is_opening = True
 
     def resume_position(self) -> str | None:
+        self._is_opening = True
         return self._position
 
     def translate(self, event: ServerEvent) -> list[StreamedRecord]:
+        if event.id is None:
+            return []
+        is_opening, self._is_opening = self._is_opening, False
         # An opening position must not replace a known one: the `reset` that explains a difference may be cut off.
-        if event.id is None or (not event.name and self._position is not None):
+        # A later position without an event is a keep-alive, which has passed only the records of other keys.
+        if is_opening and not event.name and self._position is not None:
             return []
         self._position = event.id
         if event.name == "reset":
@@ -278,10 +284,15 @@ def follow(
     start: Literal["latest", "earliest"] = "latest",
     after: str | None = None,
     on_loss: Callable[[RecordsLost], object] | None = None,
+    key: str | None = None,
 ) -> Source[StreamedRecord]:
     """Yields the records of all partitions without end, and without loss or repetition when a gateway fails.
 
     It begins after the position `after`, or else at `start` as of the first iteration. A gap raises RecordsLost, unless
-    `on_loss` takes the exception instead.
+    `on_loss` takes the exception instead. With `key` it yields only the records that have exactly this key. A gateway
+    before 0.8.0 refuses `key`, which raises Refused.
     """
-    return subscribe(session, f"{topic_path(topic)}/stream", {"from": start}, _Records(topic, after, on_loss))
+    # Any other object would be printed into the URL, and the stream would wait for a key that no record has.
+    if not isinstance(key, str | None):
+        raise TypeError("a stream can follow only a key of text")
+    return subscribe(session, f"{topic_path(topic)}/stream", {"from": start, "key": key}, _Records(topic, after, on_loss))
