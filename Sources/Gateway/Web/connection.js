@@ -12,7 +12,8 @@ const DOUBT_AFTER_MS = 8_500;
 
 /**
  * Shows the state of a stream in the header and as `data-connection` of the body: "connecting" (nothing loaded yet),
- * "live", "reconnecting" or "stale". `isWhole()` says whether all the data has been loaded since the stream opened.
+ * "live", "reconnecting", "stale" or "paused" (the page is hidden). `isWhole()` says whether all the data has been
+ * loaded since the stream opened.
  */
 export function showConnection(stream, isWhole) {
     const chip = byId("connection");
@@ -26,12 +27,14 @@ export function showConnection(stream, isWhole) {
         if (live) liveUntil = stream.aliveAt;
         let state = "connecting";
         if (live) state = "live";
+        else if (stream.phase === "paused") state = "paused";
         else if (liveUntil !== null) state = now - liveUntil > STALE_AFTER_MS ? "stale" : "reconnecting";
         setData(document.body, "connection", state);
 
         setText(label, {
             connecting: "Connecting",
             live: "Live",
+            paused: "Paused",
             reconnecting: "Reconnecting",
             stale: `Stale since ${localTime(liveUntil)}`,
         }[state]);
@@ -49,6 +52,7 @@ function describe(stream, live, now) {
         if (stream.eventAt === null) return "no event yet";
         return now - stream.eventAt < 2_000 ? "events flowing" : `last event ${age(now - stream.eventAt)} ago`;
     }
+    if (stream.phase === "paused") return "while this tab is hidden";
     if (stream.phase === "waiting" && stream.retryAt !== null) {
         return `next attempt in ${Math.max(0, Math.ceil((stream.retryAt - now) / 1_000))} s`;
     }

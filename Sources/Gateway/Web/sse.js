@@ -28,8 +28,10 @@ export class EventParser {
     lastEventId = "";
     #id = "";
 
-    constructor({ onEvent, onRetry = () => {} }) {
+    /** `onPosition(id)` gets each new id that comes without an event. */
+    constructor({ onEvent, onRetry = () => {}, onPosition = () => {} }) {
         this.onEvent = onEvent;
+        this.onPosition = onPosition;
         this.onRetry = onRetry;
     }
 
@@ -79,12 +81,14 @@ export class EventParser {
     }
 
     #dispatch() {
+        const hasMoved = this.lastEventId !== this.#id;
         this.lastEventId = this.#id;
         const [data, name] = [this.#data, this.#name];
         this.#data = [];
         this.#length = 0;
         this.#name = "";
         if (data.length > 0) this.onEvent(name || "message", data.join("\n"), this.lastEventId);
+        else if (hasMoved) this.onPosition(this.lastEventId);
     }
 }
 
@@ -92,9 +96,10 @@ export class EventParser {
  * A stream kept open: reconnects with growing pauses, and always says where it stands.
  * `onEvent(name, data)` gets each event's JSON; `onOpen()` each new connection; `onChange()` each change of `phase`.
  * With `resume` a new connection continues after the last event seen; without, it starts at the present.
+ * A hidden page holds no connection, because all tabs of a browser share six to one host over HTTP/1.1.
  */
 export class EventStream {
-    /** "connecting", "open", or "waiting" for the next attempt. */
+    /** "connecting", "open", "waiting" for the next attempt, or "paused" while the page is hidden. */
     phase = "connecting";
     /** When the last byte, the last event, and the last sign of life came (ms since 1970). */
     heardAt = null;
@@ -115,11 +120,14 @@ export class EventStream {
         Object.assign(this, { path, onEvent, onOpen, onChange, resume });
     }
 
-    /** Opens the stream, and keeps it open from now on. */
+    /** Opens the stream, and keeps it open whenever the page is visible. */
     start() {
         setInterval(() => this.#watch(), 1_000);
         addEventListener("online", () => this.retryNow());
         addEventListener("pagehide", () => this.#abort?.abort());
+        document.addEventListener("visibilitychange", () => {
+            if (document.hidden) this.restart();
+        });
         this.#run();
     }
 
@@ -169,6 +177,11 @@ export class EventStream {
 
     async #run() {
         for (;;) {
+            while (document.hidden) {
+                this.problem = this.retryAt = null;
+                this.#enter("paused");
+                await new Promise((resume) => document.addEventListener("visibilitychange", resume, { once: true }));
+            }
             let openedAt = null;
             this.#isRestarting = false;
             this.#enter("connecting");
@@ -212,8 +225,10 @@ export class EventStream {
             this.#hear();
             this.problem = null;
             this.retryAt = null;
-            this.#enter("open");
+            // The page must mark its data as old before it hears of the change, or it would call that data live.
+            this.phase = "open";
             this.onOpen();
+            this.onChange();
             return response.body;
         } finally {
             clearTimeout(timer);
@@ -221,8 +236,15 @@ export class EventStream {
     }
 
     async #read(body) {
+        let isOpening = true;
         const parser = new EventParser({
+            onPosition: (id) => {
+                // An opening position must not replace a known one: the `reset` that explains a difference may be cut off.
+                if (!isOpening || !this.#lastEventId) this.#lastEventId = id;
+                isOpening = false;
+            },
             onEvent: (name, data, id) => {
+                isOpening = false;
                 this.#lastEventId = id;
                 this.#deliver(name, data);
             },

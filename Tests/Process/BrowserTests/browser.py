@@ -41,6 +41,7 @@ class Browser:
         self._buffer = b""
         self._number = 0
         self._session = None
+        self._size = {"width": width, "height": height}
         self.messages = []
         to_browser, self._write = os.pipe()
         self._read, from_browser = os.pipe()
@@ -57,12 +58,7 @@ class Browser:
         os.close(to_browser)
         os.close(from_browser)
         try:
-            target = self._send("Target.createTarget", url="about:blank")["targetId"]
-            self._session = self._send("Target.attachToTarget", targetId=target, flatten=True)["sessionId"]
-            for domain in ("Page", "Runtime", "Log", "Network"):
-                self._send(f"{domain}.enable")
-            self._send(
-                "Emulation.setDeviceMetricsOverride", width=width, height=height, deviceScaleFactor=1, mobile=False)
+            self.new_tab()
         except BaseException:
             self.close()
             raise
@@ -88,6 +84,31 @@ class Browser:
             except OSError:
                 pass
         shutil.rmtree(self._profile, ignore_errors=True)
+
+    def new_tab(self):
+        """Opens an empty tab in front of the others, sends further commands to it, and returns it."""
+        self._session = None
+        target = self._send("Target.createTarget", url="about:blank")["targetId"]
+        self._session = self._send("Target.attachToTarget", targetId=target, flatten=True)["sessionId"]
+        for domain in ("Page", "Runtime", "Log", "Network"):
+            self._send(f"{domain}.enable")
+        self._send("Emulation.setDeviceMetricsOverride", **self._size, deviceScaleFactor=1, mobile=False)
+        return self._session
+
+    def use_tab(self, tab):
+        """Sends further commands to a tab, which stays hidden if it is."""
+        self._session = tab
+
+    def show_tab(self, tab):
+        """Brings a tab to the front, which hides the others."""
+        self.use_tab(tab)
+        self._send("Page.bringToFront")
+
+    def close_tab(self):
+        """Closes the tab that gets the commands."""
+        target = self._send("Target.getTargetInfo")["targetInfo"]["targetId"]
+        self._session = None
+        self._send("Target.closeTarget", targetId=target)
 
     def open(self, url):
         """Starts loading a page; raises when there is nothing at the address."""

@@ -97,6 +97,10 @@ const alertsPoll = poll("alerts", ALERTS_EVERY_MS, async () => {
     alertsAsOf = began;
 });
 const unreadPoll = poll("unread alerts", UNREAD_EVERY_MS, () => alerts.loadUnread());
+// A hidden tab has no stream, but its title still counts the unread alerts.
+setInterval(() => {
+    if (document.hidden) unreadPoll.now();
+}, UNREAD_EVERY_MS);
 poll("thresholds", THRESHOLDS_EVERY_MS, () => thresholds.load());
 poll("meter tree", TREE_EVERY_MS, async () => floors.useTree(await get("/admin/meters")));
 poll("silences", SILENCES_EVERY_MS, () => silences.load());
