@@ -1,11 +1,11 @@
 """nginx with the manual's configuration, before a gateway with HTTPS. Only addresses and folders are replaced."""
 
 import contextlib
-import shutil
 import ssl
 
 import httpx
 import kit
+import proxies
 import pytest
 import stormo
 from browser import Browser
@@ -15,18 +15,11 @@ PAGE = "../operations/single-sign-on.md"
 PASSWORD = "a-password"
 
 
-def write_settings(folder, port, gateway):
-    site = snippets(PAGE, "nginx")
+def start_proxy(folder, port, gateway):
     addresses = {"console.example.org": f"localhost:{port}", "192.0.2.11:8080": f"127.0.0.1:{gateway.port}"}
-    for shown, own in {"listen 443": f"listen 127.0.0.1:{port}", **addresses, "/etc/nginx": str(folder)}.items():
-        assert shown in site
-        site = site.replace(shown, own)
-    paths = "".join(f"{kind}_temp_path {kind};" for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
-    main = "daemon off; master_process off; pid nginx.pid; events {}"
-    (folder / "nginx.conf").write_text(f"{main} http {{ access_log off; {paths} {site} }}")
+    own = {"listen 443": f"listen 127.0.0.1:{port}", **addresses, "/etc/nginx": str(folder)}
     (folder / "passwords").write_text("".join(f"{user}:{{PLAIN}}{PASSWORD}\n" for user in ("ada", "bob", "eve")))
-    for made, shown in {"stormo.crt": "proxy.crt", "stormo.key": "proxy.key", "ca.crt": "ca.crt"}.items():
-        shutil.copy(folder / "host" / made, folder / shown)
+    return proxies.start_nginx(folder, proxies.replace_all(snippets(PAGE, "nginx"), own))
 
 
 @pytest.fixture(scope="module")
@@ -37,8 +30,7 @@ def folder(tmp_path_factory):
 @pytest.fixture(scope="module")
 def gateway(cluster, folder):
     """It trusts its host, so a request that the proxy sent without a token would be an operator's."""
-    kit.run(kit.BINARY, "cert", "init", cwd=folder)
-    kit.run(kit.BINARY, "cert", "node", "host", "127.0.0.1", "localhost", cwd=folder)
+    proxies.make_certificates(folder)
     add_user = f'stormo() {{ "{kit.BINARY}" "$@" --seeds {cluster.seeds}; }}\n' + snippets(PAGE, "sh")
     for user in ("ada", "bob"):
         kit.run("bash", "-ec", add_user.replace("ada ", f"{user} ").replace("/etc/nginx", str(folder)))
@@ -53,8 +45,7 @@ def gateway(cluster, folder):
 def proxy(gateway, folder):
     """A client of nginx that signs in as ada."""
     port, trusted = kit.free_port(), ssl.create_default_context(cafile=gateway.ca)
-    write_settings(folder, port, gateway)
-    nginx = kit.Process(["/usr/sbin/nginx", "-p", folder, "-c", "nginx.conf", "-e", "stderr"], folder / "nginx.log")
+    nginx = start_proxy(folder, port, gateway)
     with httpx.Client(base_url=f"https://localhost:{port}", auth=("ada", PASSWORD), verify=trusted, trust_env=False, timeout=30) as client:
 
         def is_ready():
