@@ -19,7 +19,7 @@ STATUSES = {
     "locks.md": "200 409 200 200 200 200",
     "queues.md": "201" + " 200" * 13,
     "schedules.md": "201 200 200 204 201 204",
-    "streams.md": "201 200 200 200 200 200",
+    "streams.md": "201 200 200 200 200 200 200",
     "transactions.md": "201 200 200 200 409 201 200 200 409",
     "unknown-outcomes.md": "201 200 200 200",
     "python.md": "",
@@ -104,7 +104,8 @@ def snippets(page, language):
 
 
 def test_every_page_of_the_guide_is_run():
-    assert {page.name for page in GUIDE.glob("*.md")} - {"README.md", "swift.md", "sqs.md", "celery.md", "go.md"} == set(STATUSES)
+    run_elsewhere = {"README.md", "swift.md", "sqs.md", "celery.md", "go.md", "live-page.md"}
+    assert {page.name for page in GUIDE.glob("*.md")} - run_elsewhere == set(STATUSES)
 
 
 def listed_methods(page):
