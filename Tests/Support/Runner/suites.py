@@ -73,6 +73,7 @@ def script_suites(program, earlier_program):
 
     outages = "two-of-ten-killed or half-connected"
     both = "test_browser or test_examples or test_scenarios or test_workers"
+    proxies = "test_proxies or test_live_page"
     # Each worker meets one kind of queue.
     sample = "[sync-owning] or [asyncio-ordered] or [node-owning_ordered] or [command-shared]"
     return [
@@ -92,7 +93,9 @@ def script_suites(program, earlier_program):
         tests_in("MAVLinkBridge", "MAVLinkBridge"),
         tests_in("OrderedCopy", "OrderedCopy", seconds_max=400),
         tests_in("Recipes/go", "Recipes", "test_go_client", 400),
-        tests_in("Recipes/rest", "Recipes", "not test_go_client", 400),
+        tests_in("Recipes/proxies", "Recipes", proxies, 400),
+        tests_in("Recipes/tabs", "Recipes", "test_tabs", 400),
+        tests_in("Recipes/rest", "Recipes", f"not (test_go_client or {proxies} or test_tabs)", 400),
         isolated("Celery/tasks", "Celery", "test_rules.py", "test_tasks.py"),
         isolated("Celery/workers", "Celery", "test_workers.py"),
         isolated("Celery/faults", "Celery", "test_faults.py"),
