@@ -95,7 +95,8 @@ struct FeedReader {
         let (memory, bytes) = (feed.feeds.memory, max(neededBytes, limits.topicStreamBytesMax))
         if let slot = memory.reserveEventsIfFree(bytes: bytes, for: client) { return (bytes, slot) }
         guard neededBytes > limits.streamPartBytes else { return (limits.streamPartBytes, nil) }
-        return (neededBytes, try await memory.reserveEvents(bytes: neededBytes, for: client, unlessAtMost: 0))
+        let slot = try await memory.reserveEvents(bytes: neededBytes, for: client, unlessAtMost: 0)
+        return (neededBytes, slot)
     }
 
     private func send(_ chunk: StreamChunk) async throws {

@@ -21,6 +21,8 @@ final class LiveFeed: Sendable {
         /// The streams that are not in the audience, each with the volume at which its client stopped reading, if it has.
         var alone: [StreamSink: Volume?] = [:]
         var loads: [FeedPartition: PageLoads<StreamSink>] = [:]
+        /// As last reported. Recent pages may still have earlier records.
+        var firstOffsets: [FeedPartition: Offset] = [:]
         var volume = Volume()
         var task: Task<Void, Never>?
         var isStopped = false
@@ -72,8 +74,20 @@ final class LiveFeed: Sendable {
         slot?.release()
     }
 
+    /// Takes note of what a new stream has found, so that this stream gets no record which retention has deleted before.
+    func learn(_ ends: [TopicEnds]) {
+        learn(ends.map(\.shape))
+        state.withLock { state in
+            for (topic, ends) in ends.enumerated() {
+                for (index, first) in zip(UInt32(0)..., ends.firstOffsets) {
+                    state.firstOffsets[FeedPartition(topic: topic, index: index)] = first
+                }
+            }
+        }
+    }
+
     /// Takes note of added partitions, of topics that have been created, and of elections.
-    func learn(_ shapes: [TopicShape]) {
+    private func learn(_ shapes: [TopicShape]) {
         let hasElected = state.withLock { state in
             var hasElected = false
             for (topic, shape) in shapes.enumerated() where shape.id != nil {
@@ -135,6 +149,9 @@ final class LiveFeed: Sendable {
 
     /// Returns a page with this offset. Otherwise it has one read, and wakes the stream then.
     func page(of partition: FeedPartition, at offset: Offset, for sink: StreamSink) -> RecordPage? {
+        if let first = state.withLock({ $0.firstOffsets[partition] }), offset < first {
+            return RecordPage(partition: partition, offsets: offset..<first, isGone: true)
+        }
         if let page = feeds.pages.withLock({ $0.page(of: partition, at: offset, feed: number) }) { return page }
         load(partition, at: state.withLock { $0.loads[partition, default: PageLoads()].request(offset, for: sink) })
         return nil
@@ -261,6 +278,7 @@ final class LiveFeed: Sendable {
             let fetched = try await client.fetch(
                 topic, partition: partition.index, offset: offset, bytesMax: limits.topicStreamBytesMax, waitMs: waitMs,
                 incarnation: state.withLock { $0.shapes[partition.topic].id })
+            state.withLock { $0.firstOffsets[partition] = fetched.firstOffset }
             return RecordPage(partition: partition, offsets: offset..<fetched.nextOffset, records: fetched.records[...])
         } catch {
             switch error {

@@ -70,7 +70,8 @@ final class LiveFeeds: Sendable {
             state.entries[key, default: Entry(feed: feed)].streams += 1
             return (feed, known == nil)
         }
-        if isNew { feed.start() } else { feed.learn(ends.map(\.shape)) }
+        feed.learn(ends)
+        if isNew { feed.start() }
         return feed
     }
 

@@ -7,6 +7,8 @@ package struct TopicEnds: Sendable {
     let info: TopicInfo?
     /// Next offsets by partition.
     package let offsets: [Offset]
+    /// The first offsets that retention has left, by partition.
+    let firstOffsets: [Offset]
 
     /// Its id; nil when it does not exist.
     package var id: TopicID? { info?.id }
@@ -15,17 +17,14 @@ package struct TopicEnds: Sendable {
 
     /// Asks for them.
     package static func of(_ topic: String, by client: StormoClient) async throws(ClientError) -> TopicEnds {
-        guard let info = try await client.topic(topic) else { return TopicEnds(info: nil, offsets: []) }
-        return TopicEnds(
-            info: info, offsets: try await find(.latest, in: info.partitions.indices, of: topic, by: client))
-    }
-
-    static func find(_ place: OffsetQuery, in partitions: Range<Int>, of topic: String, by client: StormoClient)
-        async throws(ClientError) -> [Offset]
-    {
-        try await pipelined(Array(partitions), inFlightMax: 16) { partition throws(ClientError) -> Offset in
-            try await client.find(topic, partition: UInt32(partition), place).offset
+        guard let info = try await client.topic(topic) else {
+            return TopicEnds(info: nil, offsets: [], firstOffsets: [])
         }
+        let ends = try await pipelined(Array(0..<info.configuration.partitions), inFlightMax: 16) {
+            partition throws(ClientError) -> FetchedRecords in
+            try await client.fetch(topic, partition: partition, offset: .max)
+        }
+        return TopicEnds(info: info, offsets: ends.map(\.nextOffset), firstOffsets: ends.map(\.firstOffset))
     }
 
     /// As `TopicTail` wants them.

@@ -51,8 +51,7 @@ struct TopicStreams: Sendable {
     {
         let (incarnation, count) = (StreamPosition.incarnation(of: [info.id]), ends.offsets.count)
         guard let lastEventID, !lastEventID.isEmpty, let last = StreamPosition(lastEventID, topics: 1) else {
-            let offsets = fromEarliest ? try await firstOffsets(of: 0..<count, in: info) : ends.offsets
-            return (offsets, lastEventID?.isEmpty == false)
+            return (fromEarliest ? ends.firstOffsets : ends.offsets, lastEventID?.isEmpty == false)
         }
         let given = Array(last.offsets[0].prefix(count))
         var known: [Offset]?
@@ -63,15 +62,10 @@ struct TopicStreams: Sendable {
             known = try await feeds.client.origin(of: info)?.ancestors
                 .first { StreamPosition.incarnation(of: [$0.id]) == last.incarnation }?.nearest(to: given)
         }
-        guard let known else { return (try await firstOffsets(of: 0..<count, in: info), true) }
-        let added = try await firstOffsets(of: known.count..<count, in: info)
+        guard let known else { return (ends.firstOffsets, true) }
         // A partition that was added after the backup has lost its records too.
         let hasLostPartitions =
             last.incarnation != incarnation && last.offsets[0].dropFirst(given.count).contains { $0 > 0 }
-        return (known + added, known != given || hasLostPartitions)
-    }
-
-    private func firstOffsets(of partitions: Range<Int>, in info: TopicInfo) async throws(ClientError) -> [Offset] {
-        try await TopicEnds.find(.earliest, in: partitions, of: info.name, by: feeds.client)
+        return (known + ends.firstOffsets.dropFirst(known.count), known != given || hasLostPartitions)
     }
 }

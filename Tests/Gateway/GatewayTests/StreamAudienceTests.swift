@@ -132,13 +132,13 @@ import Wire
     @Test(arguments: UInt64(1)...25)
     func `every stream gets exactly what it would get alone`(seed: UInt64) throws {
         var world = World(random: SplitMix64(seed: seed))
-        for _ in 0..<3 { try world.open() }
+        for _ in 0..<8 { try world.open() }
         for _ in 0..<400 {
             let member = world.draw(0...world.streams.count - 1)
             switch world.draw(0...19) {
             case 0...3: world.append()
             case 4...7: world.advanceFeed(world.draw(0...2))
-            case 8 where world.streams.count < 12: try world.open()
+            case 8 where world.streams.count < 16: try world.open()
             // Its client has stopped reading.
             case 9: world.release(member, at: world.audience.release(member))
             case 10: world.write(world.audience.keepAlives)
