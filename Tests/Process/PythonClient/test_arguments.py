@@ -113,3 +113,13 @@ def test_the_error_of_the_programs_own_code_is_unchanged(client, name):
         fail()
     assert in_function.value is in_block.value is error
     assert error.args == ("its own",)
+
+
+def test_a_list_is_not_taken_for_a_prefix(client, name):
+    key = f"{[name]}x"
+    client.put(key, 1)
+    with pytest.raises(TypeError, match=r"^prefix must be a string, not list"):
+        client.delete_prefix([name])
+    with pytest.raises(TypeError, match=r"^prefix must be a string, not tuple"):
+        list(client.scan((name,)))
+    assert client.delete_prefix(str([name])) == 1

@@ -21,6 +21,7 @@ from ._interruptions import reraise_interruption
 from ._write_ids import WriteIds, refuses_parameter
 
 T = TypeVar("T")
+_COLLECTIONS = (list, tuple, set, frozenset, dict)
 # None lets the client generate a key. With False it sends none, and never repeats a request that may have arrived.
 IdempotencyKey: TypeAlias = str | Literal[False] | None
 log = logging.getLogger("stormo")
@@ -516,7 +517,12 @@ def _idempotency_headers(key: IdempotencyKey) -> dict[str, str]:
 
 def _target(request: Request) -> str:
     given = request.query and {name: exact(value) for name, value in request.query.items() if value is not None}
-    return f"{request.path}?{urlencode(given, quote_via=quote)}" if given else request.path
+    if not given:
+        return request.path
+    # A number or a UUID is printed as its caller means it, but a list would become a prefix that begins with a bracket.
+    if any(isinstance(value, _COLLECTIONS) for value in given.values()):
+        raise TypeError("a URL cannot hold a collection")
+    return f"{request.path}?{urlencode(given, quote_via=quote)}"
 
 
 def _with_wait(request: Request, wait: float) -> tuple[str, bytes | None]:
