@@ -133,6 +133,7 @@ import Wire
     func `every stream gets exactly what it would get alone`(seed: UInt64) throws {
         var world = World(random: SplitMix64(seed: seed))
         for _ in 0..<8 { try world.open() }
+        for member in world.streams.indices { world.catchUp(member) }
         for _ in 0..<400 {
             let member = world.draw(0...world.streams.count - 1)
             switch world.draw(0...19) {
@@ -142,7 +143,7 @@ import Wire
             // Its client has stopped reading.
             case 9: world.release(member, at: world.audience.release(member))
             case 10: world.write(world.audience.keepAlives)
-            default: world.catchUp(member)
+            default: for _ in 0..<world.draw(1...12) { world.catchUp(member) }
             }
         }
         while world.audience.position.offsets[0] != world.ends { world.advanceFeed(world.draw(0...2)) }
