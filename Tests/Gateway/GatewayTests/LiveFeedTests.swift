@@ -45,7 +45,8 @@ import Wire
 
     @Test func `an application drops only a client that has stopped reading`() async throws {
         try await RealGateway.with({ $0.limits.streamQueueMax = 20 }, extensions: application) { gateway in
-            let (idle, reading) = (try await open(gateway, "/events"), try await open(gateway, "/events"))
+            let idle = try await open(gateway, "/events")
+            let reading = try await open(gateway, "/events")
             let large = "\"\(String(repeating: "x", count: 60_000))\""
             var sent = 0
             try await eventually("the idle client is dropped", within: .seconds(90)) {
