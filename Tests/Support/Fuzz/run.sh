@@ -43,12 +43,14 @@ compile Settings Wire Sources/Shared/Settings
 energy=Sources/Agents/EnergyGuard
 compile EnergyGuardRules "Wire JSON TimeZones" $energy/Rules
 # Of these modules only the parsers are compiled, because the rest needs SwiftNIO.
-compile ApplicationKit "TimeZones JSON" Sources/Agents/ApplicationKit/{ZoneFile,FieldError+Description}.swift
+compile ApplicationKit "TimeZones JSON" Sources/Agents/ApplicationKit/{ZoneFile,FieldError+Description}.swift \
+  Tests/Support/Fuzz/StandIns
 compile EnergyGuard "Tables Settings EnergyGuardRules ApplicationKit" $energy/Import $energy/Store/EnergyTime.swift \
   $energy/Calendar/{CalendarEvent,CalendarFile,DateList,ICalendar,Recurrence}.swift \
-  $energy/Devices/{Payloads,DeviceState.swift,DeviceValues.swift,MeterCapture.swift,MeterMessage.swift}
+  $energy/Devices/{Payloads,CachedRegister.swift,DeviceState.swift,DeviceValues.swift} \
+  $energy/Devices/{FieldMapping,MeterCapture,MeterMessage}.swift $energy/Double+Thousandths.swift
 compile Gateway "Wire JSON" Sources/Gateway/SQS/Protocol Sources/Gateway/HTTP/PercentCoding.swift
-compile Fuzz "Gateway Wire Membership JSON CSV WireProbe TimeZones Tables EnergyGuard" Tests/Support/Fuzz
+compile Fuzz "Gateway Wire Membership JSON CSV WireProbe TimeZones Tables EnergyGuard" Tests/Support/Fuzz/*.swift
 swiftc -use-ld=lld -sanitize=fuzzer,address -o "$out/stormo-fuzz" "${objects[@]}" -llz4 -lexpat -lminizip -lz -lFoundationEssentials
 python3 Tests/Support/Fuzz/seeds.py "$out/corpus"
 [ "$seconds" -gt 0 ] || exit 0

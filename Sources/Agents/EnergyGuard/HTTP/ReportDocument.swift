@@ -97,11 +97,6 @@ struct ReportDocument {
     private func time(_ ms: Int64) -> String { EnergyTime.text(ms, zone: range.zone) }
 }
 
-extension Double {
-    /// The value rounded to watt-hours or watts. Adding zero turns a negative zero into zero.
-    var thousandths: Double { (self * 1_000).rounded() / 1_000 + 0 }
-}
-
 extension JSONWriter {
     /// Writes a member that is an object, or null if there is no value.
     mutating func optionalObject<Value>(_ key: String, _ value: Value?, _ members: (inout JSONWriter, Value) -> Void) {
