@@ -59,6 +59,15 @@ test("a watch that is cut off in its initial state starts again, and ends with i
   assert.deepEqual(states, [[["kept", "é😀"]]]);
 });
 
+test("a stream that ends resumes at the next gateway, and one that the application ends changes nothing", async () => {
+  const held = (owner) => bytewise(`event: held\ndata: {"owner":"${owner}"}\n\n`);
+  const { client, sent } = scripted(held("1"), held("2"), held("3"), json({ version: "v" }));
+  const stop = new AbortController();
+  for await (const owner of client.watchLock("l", { signal: stop.signal })) if (owner === "3") stop.abort();
+  await client.put("k", 1);
+  assert.equal(sent.map(({ url }) => new URL(url).host[0]).join(""), "abaa");
+});
+
 test("a quiet stream resumes at its keep-alive, and an older gateway ends it", async () => {
   // The second connection ends before the `reset` that would explain its opening position.
   const connections = [bytewise("retry: 2000\nid: 5\n\nid: 8\n\n"), bytewise("retry: 2000\nid: 0\n\n")];

@@ -166,6 +166,14 @@ def test_an_interrupted_initial_state_begins_again():
     assert [send.headers.get("Last-Event-ID") for _, send in script.sent] == [None, None, "7"]
 
 
+@pytest.mark.parametrize("end", [[b""], []], ids=["clean", "broken"])
+def test_a_stream_that_ends_resumes_at_the_next_gateway(end):
+    script = Script(*(stream(put_event(key), *end) for key in (b"1", b"2", b"3")))
+    events = script.items(_watches.watch(script.session))
+    next(event for event in events if event.key == "3")
+    assert script.route == "aba"
+
+
 def test_a_stream_resumes_at_its_opening_position_and_outlasts_an_outage():
     record = b'id: 6\nevent: record\ndata: {"partition":0,"offset":5,"timestamp":"2026-01-01T00:00:00.000Z","value":1}\n\n'
     script = Script(stream(b"retry: 2000\nid: 5\n\n", record[:-1]), *[REFUSED] * 300, stream(b":\n\n", record))

@@ -389,6 +389,11 @@ export class Session {
     }
   }
 
+  /** Makes the next request begin at another gateway than that of a `Reply`. */
+  leave(url: string): void {
+    for (const gateway of this.#shared.gateways) if (gateway.url === url) this.#avoid(gateway);
+  }
+
   #avoid(gateway: Gateway): void {
     this.#shared.gateways = [...this.#shared.gateways.filter((other) => other !== gateway), gateway];
   }

@@ -79,12 +79,15 @@ export async function* subscribe<T>(
       const request: Request = { method: "GET", path, safety: "read", query, streams: true, signal };
       const position = subscription.resumePosition();
       if (position !== undefined) request.headers = { "Last-Event-ID": checkHeader("after", position) };
-      const { stream } = await session.outlast(`the stream ${path}`, () => session.send(request), signal);
+      const { gateway, stream } = await session.outlast(`the stream ${path}`, () => session.send(request), signal);
       const openedAt = now();
       for await (const event of eventsOf(session, stream, signal)) {
         session.check(signal);
         yield* subscription.translate(event);
       }
+      session.check(signal);
+      // A gateway ends a stream that it cannot serve, but would accept it again.
+      session.leave(gateway);
       // Only connections that end at once make the pause grow.
       failures = now() - openedAt < 1 ? failures + 1 : 0;
       await session.pause(backoff(failures), signal);

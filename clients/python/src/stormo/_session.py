@@ -335,6 +335,11 @@ class Session:
             if response.stream is None:
                 self.write_ids.observe(response.time, self.runtime.now())
 
+    def leave(self, gateway: str) -> None:
+        """Makes the next request begin at another gateway than that of a `Reply`."""
+        if self._gateways[index := self.preferred] == gateway:
+            self._avoid(index)
+
     def _avoid(self, index: int) -> None:
         if self._reach.preferred == index:
             self._reach.preferred = (index + 1) % len(self._gateways)

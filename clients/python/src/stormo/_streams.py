@@ -95,6 +95,8 @@ def subscribe(session: Session, path: str, query: Mapping[str, object], subscrip
             yield from with_cleanup(_emit_items(reply.stream, subscription.translate), partial(_close, reply.stream))
         except Disconnected as failure:
             log.info("the stream %s reconnects: %s", path, failure)
+        # A gateway ends a stream that it cannot serve, but would accept it again.
+        session.leave(reply.gateway)
         # Only connections that end at once make the pause grow.
         failures = failures + 1 if session.runtime.now() - opened_at < 1 else 0
         yield Wait(pause(failures))
