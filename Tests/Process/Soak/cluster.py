@@ -147,17 +147,18 @@ class Disk:
 
 
 class Cluster:
-    """Nodes, two gateways and HAProxy at the addresses 127.0.`subnet`.x. The caller starts them."""
+    """Nodes, gateways and HAProxy at the addresses 127.0.`subnet`.x. The caller starts them. HAProxy uses the first two gateways."""
 
-    def __init__(self, program, folder, subnet, shape, disk_mebibytes, node_flags=NODE_FLAGS):
+    def __init__(self, program, folder, subnet, shape, disk_mebibytes, node_flags=NODE_FLAGS, gateways=GATEWAYS):
         self.folder, self.program, nodes = folder, program, shape.nodes
+        self._gateways = gateways
         self._cut_numbers = itertools.count()
         # How often all hosts were off without their clocks showing it. Durations do not count that time.
         self.unnoticed_outages = 0
         folder.mkdir()
         compiler = shutil.which("cc") or "clang"
         subprocess.run([compiler, "-shared", "-fPIC", "-O1", "-o", folder / "host.so", FOLDER / "host.c"], check=True)
-        addresses = {name: f"127.0.{subnet}.{number}" for number, name in enumerate((*nodes, *GATEWAYS), 1)}
+        addresses = {name: f"127.0.{subnet}.{number}" for number, name in enumerate((*nodes, *gateways), 1)}
         seeds = ",".join(f"{addresses[name]}:7400" for name in nodes)
         self._seeds = ["--seeds", seeds]
         self.disks = {name: Disk(folder / name, disk_mebibytes) for name in nodes}
@@ -172,7 +173,7 @@ class Cluster:
                 self.servers[name] = Server(name, folder, address, [*command, "--name", name, "--sqs"], ADMIN_TOKEN=TOKEN)
         front = f"127.0.0.1:{8080 + subnet}"
         self.url = f"http://{front}"
-        (folder / "haproxy.cfg").write_text(proxy_configuration(front, [f"{addresses[name]}:7400" for name in GATEWAYS]))
+        (folder / "haproxy.cfg").write_text(proxy_configuration(front, [f"{addresses[name]}:7400" for name in gateways]))
         self.proxy = Process("haproxy", folder, ["haproxy", "-db", "-f", folder / "haproxy.cfg"])
         self.workers = []
 
@@ -185,7 +186,7 @@ class Cluster:
             self.servers[name].start()
 
     def start_gateways(self):
-        for process in (*(self.servers[name] for name in GATEWAYS), self.proxy):
+        for process in (*(self.servers[name] for name in self._gateways), self.proxy):
             process.start()
 
     def kill(self):
