@@ -1,9 +1,11 @@
 """Many event streams in one thread."""
 
 import json
+import re
 import selectors
 import socket
 import time
+from pathlib import Path
 
 import kit
 
@@ -11,14 +13,16 @@ OPENING_MAX = 256
 
 
 class Stream:
-    """It asks in HTTP/1.0, so that its body has no chunks."""
+    """It asks in HTTP/1.0, so that its body has no chunks. `states` has a watch's values by key, with None for a deletion."""
 
     def __init__(self, path, token=kit.TOKEN):
         self.path, self.token = path, token
         self.values, self.resets, self.last_id = [], 0, None
+        self.states = {}
 
     def connect(self, gateway, receive_bytes=None):
         self.socket, self.status, self.unread, self.has_ended = socket.socket(), None, b"", False
+        self.has_begun = False
         if receive_bytes:
             self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, receive_bytes)
         self.socket.connect(("127.0.0.1", gateway.port))
@@ -44,8 +48,23 @@ class Stream:
             fields = dict(line.partition(": ")[::2] for line in event.decode().split("\n"))
             self.last_id = fields.get("id", self.last_id)
             self.resets += fields.get("event") == "reset"
-            if fields.get("event") == "record":
-                self.values.append(json.loads(fields["data"])["value"])
+            self.has_begun = True
+            match fields.get("event"):
+                case "record":
+                    self.values.append(json.loads(fields["data"])["value"])
+                case "held" | "free":
+                    self.values.append(json.loads(fields["data"]).get("owner"))
+                case "put" | "delete":
+                    change = json.loads(fields["data"])
+                    self.states.setdefault(change["key"], []).append(change["value"])
+
+    @property
+    def latest(self):
+        return {key: values[-1] for key, values in self.states.items()}
+
+
+def peak_mib(process):
+    return int(re.search(r"VmHWM:\s*(\d+)", Path(f"/proc/{process.pid}/status").read_text())[1]) / 1024
 
 
 class Crowd:
@@ -62,12 +81,16 @@ class Crowd:
     def add(self, stream):
         self.selector.register(stream.socket, selectors.EVENT_READ, stream)
 
+    def close(self, stream):
+        self.selector.unregister(stream.socket)
+        stream.socket.close()
+
     def open(self, streams, gateway):
         for start in range(0, len(streams), OPENING_MAX):
             part = streams[start : start + OPENING_MAX]
             for stream in part:
                 self.add(stream.connect(gateway))
-            self.read_until("the streams are open", lambda stream: stream.status and (stream.last_id or stream.status != 200), part)
+            self.read_until("the streams are open", lambda stream: stream.status and (stream.has_begun or stream.status != 200), part)
 
     def read_until(self, what, condition, streams):
         deadline = time.monotonic() + kit.PATIENCE_SECONDS
@@ -76,5 +99,4 @@ class Crowd:
             for key, _ in self.selector.select(0.1):
                 key.data.read()
                 if key.data.has_ended:
-                    self.selector.unregister(key.fileobj)
-                    key.fileobj.close()
+                    self.close(key.data)

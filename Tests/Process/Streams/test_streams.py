@@ -1,15 +1,13 @@
 """Streams of topics that share one feed."""
 
-import re
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
 
 import httpx
 import kit
 import stormo
-from crowd import Crowd, Stream
+from crowd import Crowd, Stream, peak_mib
 
 
 def connect(gateway):
@@ -18,10 +16,6 @@ def connect(gateway):
 
 def call(gateway, method, path, body=None, token=kit.TOKEN):
     return httpx.request(method, gateway.url + path, json=body, headers={"Authorization": f"Bearer {token}"}, trust_env=False, timeout=60)
-
-
-def peak_mib(process):
-    return int(re.search(r"VmHWM:\s*(\d+)", Path(f"/proc/{process.pid}/status").read_text())[1]) / 1024
 
 
 def test_ten_thousand_streams_resume_at_another_gateway(cluster):

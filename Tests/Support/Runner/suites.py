@@ -30,7 +30,8 @@ TIERS = {
 # These fail for lack of CPU time beside other suites. Outages assert a short pause, or that no follower falls behind. A part of the
 # sweep keeps two cores busy by itself, and its own reads must succeed. Compressing the Debian package takes both cores too.
 # The dashboards are drawn in software, while the simulators run at sixty times their speed.
-ALONE = ("Outages/", "RetrySweep/whole", "PackageTests", "DashboardTests")
+# Ten thousand watches must resume within ten seconds.
+ALONE = ("Outages/", "Streams/watches", "RetrySweep/whole", "PackageTests", "DashboardTests")
 
 
 def tier_of(name):
@@ -90,6 +91,7 @@ def script_suites(program, earlier_program):
         *(tests_in(f"RetrySweep/whole/{part}", "PythonClient/test_sweep.py", f"test_whole_sweep[{part}]", 1200) for part in range(8)),
         tests_in("Guard", "Guard"),
         tests_in("Streams/topics", "Streams/test_streams.py"),
+        tests_in("Streams/watches", "Streams/test_watches.py"),
         isolated("Streams/cut-off-site", "Streams", "test_cut_off_site.py"),
         tests_in("MAVLinkBridge", "MAVLinkBridge"),
         tests_in("OrderedCopy", "OrderedCopy", seconds_max=400),
