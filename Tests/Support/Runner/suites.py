@@ -72,6 +72,7 @@ def script_suites(program, earlier_program):
         command = [PYTHON, SCRIPTS / "Soak/soak.py", program, "--seed", "119", *arguments]
         return script(name, command, "verdict: PASSED", 590, needs_namespaces=True, obstacle=obstacle)
 
+    upgrade_obstacle = None if earlier_program else "an earlier version is needed"
     outages = "two-of-ten-killed or half-connected"
     both = "test_browser or test_examples or test_scenarios or test_workers"
     proxies = "test_proxies or test_live_page"
@@ -118,7 +119,11 @@ def script_suites(program, earlier_program):
         soak("Soak/recoveries", "--seconds", "40", "--faults", "boot-behind", "unclean-election"),
         soak("Soak/zones", "--shape", "zones", "--seconds", "160"),
         soak("Soak/month", "--month"),
-        soak("Upgrade/soak", "--upgrade-from", earlier_program, obstacle=None if earlier_program else "an earlier version is needed"),
+        soak("Upgrade/soak", "--upgrade-from", earlier_program, obstacle=upgrade_obstacle),
+        pytest(
+            "Upgrade/watches", [PYTHON, "-m", "pytest", SCRIPTS / "Streams/test_mixed_versions.py"], 400,
+            obstacle=upgrade_obstacle, EARLIER_BINARY=earlier_program or "",
+        ),
         *(
             script(
                 f"ReleasedClients/{release}/{packages}-packages",
