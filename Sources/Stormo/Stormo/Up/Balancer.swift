@@ -61,7 +61,12 @@ struct Balancer: Sendable {
         return """
             # Written by `stormo up` at each start.
             global
-                maxconn 8000
+                # HAProxy derives maxconn from this number or from the system's lower limit. A connection takes two open files.
+                .if version_atleast(2.6)
+                    fd-hard-limit 65536
+                .else
+                    maxconn 8000
+                .endif
                 tune.bufsize 65536
                 tune.http.maxhdr 256
 
@@ -147,7 +152,7 @@ struct Balancer: Sendable {
                 option httpchk GET /ready
                 http-check expect status 200
                 http-request disable-l7-retry if { req.hdr(Idempotency-Scope) -m found }
-                default-server check inter 500ms fall 1 rise 2 maxconn 4000 on-marked-down shutdown-sessions
+                default-server check inter 500ms fall 1 rise 2 maxconn 16384 on-marked-down shutdown-sessions
             \(servers.joined(separator: "\n"))
 
             """
