@@ -148,10 +148,23 @@ import Wire
         guard case .corrupt? = ofPage else { throw try #require(ofPage) }
     }
 
-    @Test func `a disk that fails every read has no damage`() throws {
+    @Test func `a bad sector is recognised among files that have only holes`() throws {
         fill()
         let files = test.engine.flushedKeys.files
         let everything = try files.list().map { (path: files.path($0), place: 0..<Int.max) }
+        for number in 0..<UInt64(40) { try write([UInt8](repeating: 0, count: 8_192), to: files.path(9_000 + number)) }
+        try #require(everything.count < 4)
+        disk.faults.withLock { $0.badSectors = everything }
+        let error = #expect(throws: StoreError.self) { try self.test.engine.register(self.key(0)) }
+        #expect(error?.isDamage == true)
+    }
+
+    @Test func `a disk that fails every read has no damage`() throws {
+        fill()
+        let files = test.engine.flushedKeys.files
+        let journal = directory.path + "/journal"
+        let paths = try files.list().map(files.path) + PosixDirectory.names(journal).map { journal + "/" + $0 }
+        let everything = paths.map { (path: $0, place: 0..<Int.max) }
         disk.faults.withLock { $0.badSectors = everything }
         let error = #expect(throws: StoreError.self) { try self.test.engine.register(self.key(0)) }
         #expect(error?.isDamage == false && !test.engine.hasDamagedRanges)

@@ -8,7 +8,8 @@ enum Sectors {
 
     private static let attempts = 3
     private static let pauseUs: UInt32 = 20_000
-    private static let witnessFilesMax = 4
+    /// A disk on which so many files fail is not asked further, because each failure can take long.
+    private static let failingFilesMax = 4
     /// SQLite's files are not among them, because closing a descriptor would release its locks.
     private static let witnessSuffixes = [".run", ".values", ".log", ".journal"]
 
@@ -56,24 +57,39 @@ enum Sectors {
     /// Cached pages and holes can be read without a disk, so only a direct read of other bytes than zeros counts.
     private static func diskResponds(near path: String) -> Bool {
         let folder = String(path[..<(path.lastIndex(of: "/") ?? path.startIndex)])
-        // A short log may be alone in its folder, three levels below the data directory.
-        let journal = folder + (path.hasSuffix(".log") ? "/../../../journal" : "/journal")
+        // A short log may be alone in its folder, three levels below the data directory, and a run one level below it.
+        let runs = "/" + RunFiles.folderName
+        let directory =
+            path.hasSuffix(".log")
+            ? folder + "/../../.." : String(folder.dropLast(folder.hasSuffix(runs) ? runs.count : 0))
         var failing = stat()
         guard stat(path, &failing) == 0 else { return false }
-        let others = [folder, journal].flatMap { folder in
+        let others = [folder, directory + "/journal"].flatMap { folder in
             ((try? PosixDirectory.names(folder)) ?? []).map { folder + "/" + $0 }
         }
-        let witnesses = ([path] + others.filter { $0 != path }).filter { path in
-            witnessSuffixes.contains { path.hasSuffix($0) }
+        var failures = 0
+        for witness in [path] + others.filter({ $0 != path }) where witnessSuffixes.contains(where: witness.hasSuffix) {
+            guard let delivers = deliversData(witness, on: failing.st_dev) else { continue }
+            if delivers { return true }
+            failures += 1
+            if failures == failingFilesMax { break }
         }
-        return witnesses.prefix(witnessFilesMax).contains { path in
-            var status = stat()
-            guard stat(path, &status) == 0, status.st_dev == failing.st_dev else { return false }
-            let lastPage = max(0, Int(status.st_size) - 1) / pageBytes
-            return [lastPage, lastPage / 2, 0].contains { page in
-                (try? readDirectly(page * pageBytes..<(page + 1) * pageBytes, of: path))?.contains { $0 != 0 } == true
-            }
+        return false
+    }
+
+    /// Returns nil for a file that proves nothing: it is on another disk, has just been removed, or has holes at the pages that are tried.
+    private static func deliversData(_ path: String, on device: dev_t) -> Bool? {
+        var status = stat()
+        guard stat(path, &status) == 0, status.st_dev == device else { return nil }
+        let lastPage = max(0, Int(status.st_size) - 1) / pageBytes
+        var hasFailed = false
+        for page in [lastPage, lastPage / 2, 0] {
+            do throws(DiskError) {
+                let bytes = try readDirectly(page * pageBytes..<(page + 1) * pageBytes, of: path)
+                if bytes.contains(where: { $0 != 0 }) { return true }
+            } catch { hasFailed = hasFailed || error.code != ENOENT }
         }
+        return hasFailed ? false : nil
     }
 
     private static func readDirectly(_ place: Range<Int>, of path: String) throws(DiskError) -> [UInt8] {
