@@ -19,7 +19,9 @@ struct RealNodes {
         let directory = FileManager.default.temporaryDirectory.appending(path: "stormo-gateway-\(UUID().uuidString)")
         try FileManager.default.createDirectory(at: directory, withIntermediateDirectories: true)
         defer { try? FileManager.default.removeItem(at: directory) }
-        let addresses = try (0..<count).map { _ in "127.0.0.1:\(try freePort())" }
+        let reserved = try (0..<count).map { _ in try reservePort() }
+        defer { for (_, descriptor) in reserved { close(descriptor) } }
+        let addresses = reserved.map { "127.0.0.1:\($0.port)" }
         var running: [Task<Void, any Error>] = []
         func stop() async {
             for task in running { task.cancel() }
@@ -61,10 +63,11 @@ struct RealNodes {
         try await client.waitUntilReady(timeoutMs: 20_000)
     }
 
-    /// A port of loopback that nobody listens on.
-    private static func freePort() throws -> Int {
-        let descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
-        defer { close(descriptor) }
+    /// Binds a port of loopback without listening. A node may listen there, but the system gives the port to no other test.
+    private static func reservePort() throws -> (port: Int, descriptor: Int32) {
+        let descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
+        var isOn: Int32 = 1
+        setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &isOn, socklen_t(MemoryLayout<Int32>.size))
         var address = sockaddr_in()
         address.sin_family = sa_family_t(AF_INET)
         address.sin_addr.s_addr = UInt32(0x7F00_0001).bigEndian
@@ -75,6 +78,6 @@ struct RealNodes {
             }
         }
         try #require(isBound)
-        return Int(UInt16(bigEndian: address.sin_port))
+        return (Int(UInt16(bigEndian: address.sin_port)), descriptor)
     }
 }
