@@ -9,6 +9,9 @@ enum DescriptorLimit {
     /// The limit in force; what is more than an `Int` holds, "unlimited" among it, is the largest one.
     static var current: Int { Int(clamping: limits().rlim_cur) }
 
+    /// The most that this process or a child can raise its limit to.
+    static var highest: Int { Int(clamping: limits().rlim_max) }
+
     /// Raises the limit to the highest that the system grants without asking anybody, as servers do: the low default is
     /// for programs that would walk through all of them. Where that is refused, the limit stays what it was.
     static func raise() {

@@ -58,15 +58,12 @@ struct Balancer: Sendable {
         let servers = ports.dropFirst().enumerated().map {
             "    server gateway-\($0.offset + 1) 127.0.0.1:\($0.element)"
         }
+        // A connection takes two open files, and HAProxy does not start if it may not have them all.
+        let connections = max(1, min(32_768, (DescriptorLimit.highest - 200) / 2))
         return """
             # Written by `stormo up` at each start.
             global
-                # HAProxy derives maxconn from this number or from the system's lower limit. A connection takes two open files.
-                .if version_atleast(2.6)
-                    fd-hard-limit 65536
-                .else
-                    maxconn 8000
-                .endif
+                maxconn \(connections)
                 tune.bufsize 65536
                 tune.http.maxhdr 256
 
