@@ -197,6 +197,8 @@ FRAMES = [
     ("createTopic", "createTopic", {"name": "drone.telemetry", "configuration": DEFAULTS}, {"request_id": 7}),
     ("describeTopics", "describeTopics", {"name": ""}, {"request_id": 8}),
     ("topics", "topics", {"topics": [TOPIC]}, {"flags": 1, "request_id": 8}),
+    ("changeKeySet", "changeKeySet", {"session": 7, "sequence": 1, "added": [hexed("k")], "removed": [hexed("l")]}, {"request_id": 9}),
+    ("keySetRequest", "keySetRequest", {"session": 7, "sequence": 4, "wait_ms": 60_000}, {"request_id": 9}),
     ("changeInterests", "changeInterests", {"session": 7, "sequence": 1, "added": [2, MAX64], "removed": [3]}, {"request_id": 9}),
     ("signalRequest", "signalRequest", {"session": 7, "sequence": 4, "wait_ms": 30_000}, {"request_id": 9}),
     ("signals", "signals", {"ends": [{"partition": PARTITION, "high_watermark": 12}], "versions": [{"key": hexed("k"), "version": BALLOT}]}, {"request_id": 9}),

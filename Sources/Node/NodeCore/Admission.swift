@@ -113,7 +113,7 @@ extension Message {
         switch self {
         case .readRequest(let read): read.consistency != .local
         case .writeRequest, .transact, .scanRequest, .watchRequest, .createTopic, .alterTopic, .deleteTopic,
-            .deleteIncarnation, .changeRing:
+            .deleteIncarnation, .changeRing, .changeKeySet, .keySetRequest:
             true
         default: false
         }

@@ -324,6 +324,7 @@ package struct Node {
         case .recover(let key, let ballot): replica.recoveryAnswered(key, ballot, result, &context)
         case .watchPage(let page): watches.watchPageListed(page, result, &context)
         case .watchKey(let prefix, let key): watches.watchKeyRead(prefix, key, result, &context)
+        case .keySetRead(let session, let key): watches.keySetRead(session, key, result, &context)
         case .watchSubscribe(let prefix): watches.watchSubscribed(prefix, result, &context)
         case .hint(let place): repair.hintStepDone(place, result, &context)
         case .repairTree(let question, let peer): repair.treeComplete(question, peer, result, &context)
@@ -413,6 +414,8 @@ package struct Node {
         case .collect(let collect):
             findAwaitedTombstones(of: collect)
             replica.answer(message, header, of: peer, to: channel, &context)
+        case .changeKeySet(let change): watches.changeKeySet(change, for: channel, request, &context)
+        case .keySetRequest(let ask): watches.waitForKeySet(ask, for: channel, request, &context)
         case .watchRequest(let watch): watches.watch(watch, for: channel, request, &context)
         case .treeRequest(let tree): repair.makeTree(tree, for: channel, request, &context)
         case .repairRequest(let order):

@@ -106,6 +106,8 @@ enum Samples {
         messages += [.clusterRequest, .statsRequest, .peersRequest, .deleted]
         messages += [
             .featuresRequest, .compactRequest, .diskProbe(DiskProbe(round: 7, isWithdrawn: true)),
+            .changeKeySet(ChangeKeySet(session: .max, sequence: 0, added: [Key("k")], removed: [])),
+            .keySetRequest(KeySetRequest(session: .max, sequence: .max, waitMs: 60_000)),
             .changeInterests(ChangeInterests(session: .max, sequence: 0, added: [0, .max], removed: [])),
             .signalRequest(SignalRequest(session: .max, sequence: .max, waitMs: 30_000)), .signals(Signals()),
             .signals(

@@ -7,9 +7,9 @@ import WireTransport
 @Suite struct HandshakeMachineTests {
     typealias Terms = HandshakeMachine.Terms
 
-    // Both bodies carry `ProtocolFeatures.known`, here 0xFFD97: a new feature changes the codes.
-    static let connectorMAC = "e6afb87b7e3eff0e607a50bc24efab62009ebff394e85e936b67862ca31aa0ff"
-    static let listenerMAC = "7316eb5acd411a8ed5550cbfb3e58487c8ce792691c2ba874eb2bcc6f687387f"
+    // Both bodies carry `ProtocolFeatures.known`, here 0x1FFD97: a new feature changes the codes.
+    static let connectorMAC = "770af9fe9b49c531c6987b6b3f536c9887236151c78e3f06513d4d2c03bfb23d"
+    static let listenerMAC = "645d2b2cdea633e4550e7529a2180b29e7bdd82005911b63ae061dedde61be44"
 
     func terms(_ name: String, id: UInt64, incarnation: UInt64, nonce: UInt8) -> Terms {
         Terms(

@@ -102,7 +102,7 @@ extension Operation {
         case .client(let channel, _): channel
         case .watchPage(let page): page.channel
         // Watchers share these reads, so all of them count as one client.
-        case .watchKey: ChannelID(.max)
+        case .watchKey, .keySetRead: ChannelID(.max)
         default: nil
         }
     }

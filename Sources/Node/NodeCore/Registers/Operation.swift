@@ -27,6 +27,8 @@ enum Requester {
     case watchPage(WatchPage)
     /// A changed key of a watched prefix.
     case watchKey([UInt8], Key)
+    /// A changed key of a session's set.
+    case keySetRead(session: UInt64, Key)
     /// The members that are to report their changes under a prefix.
     case watchSubscribe([UInt8])
     /// A hint that is being delivered, by the place where it is kept.

@@ -16,10 +16,22 @@ struct WatchFeeds {
     /// A feed without watches stays until the replicas have dropped it.
     private var feeds = PrefixMap<Feed>()
     private var due = DueKeys()
+    private var hasRenewalFailed = false
 
     var nextTickMs: UInt64 { due.nextMs }
 
     func isLive(_ feed: [UInt8]) -> Bool { feeds[feed]?.isLive == true }
+
+    /// The error for watches at a node that hears of no changes because it is on the small side of a split. Nodes that have only lost
+    /// the quorum of some keys go on reporting the others.
+    func isolation(_ context: NodeContext) -> ErrorMessage? {
+        guard hasRenewalFailed, let members = context.ring?.members else { return nil }
+        let reached = members.count { context.peers.isAvailable($0.id) }
+        guard 2 * reached <= members.count else { return nil }
+        let detail =
+            "\(context.identity.name) reaches \(reached) of \(members.count) nodes, too few to learn of changes"
+        return ErrorMessage(code: .noQuorum, detail: detail)
+    }
 
     /// Whether the feed is a shared one whose watches would all fit into feeds of their own, with as much room again.
     func canDissolve(_ feed: [UInt8], _ context: NodeContext) -> Bool {
@@ -83,6 +95,7 @@ struct WatchFeeds {
     /// A quorum has responded, or cannot.
     mutating func finishRenewal(_ name: [UInt8], _ result: OperationResult, _ context: NodeContext) -> Renewal {
         feeds[name]?.isSubscribing = false
+        hasRenewalFailed = if case .answers = result { false } else { true }
         guard let feed = feeds[name], feed.watches > 0 else { return .failed }
         guard case .answers(let answers) = result, let ring = context.ring else {
             // A replica reports a gap only once, and that response may be among the lost ones.

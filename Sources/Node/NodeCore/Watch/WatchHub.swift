@@ -11,6 +11,7 @@ struct WatchHub {
     let limits: CoreLimits.Watches
     private var watches = PrefixMap<Watch>()
     private var feeds = WatchFeeds()
+    private var keySets = KeySets()
     /// The prefixes of the watches, by the time of their next timed step.
     private var due = DueKeys()
     /// Until when the last refusal shows in the statistics; nil once that has passed.
@@ -32,6 +33,7 @@ struct WatchHub {
             return refuse(channel, id, WatchRefusal.prefixes.detail(limit: limits.watchesMax), &context)
         }
         watch.usedMs = context.nowMs
+        if let error = feeds.isolation(context) { return context.reply(channel, id, .error(error)) }
         guard watch.waiters.count + watch.starters.count < limits.watchWaitersMax else {
             return refuse(channel, id, WatchRefusal.waiters.detail(limit: limits.watchWaitersMax), &context)
         }
@@ -158,6 +160,32 @@ struct WatchHub {
                     position: WatchPosition(time: upTo, after: nil, node: context.identity.id))))
     }
 
+    // MARK: Sets of keys
+
+    mutating func changeKeySet(
+        _ change: ChangeKeySet, for channel: ChannelID, _ id: RequestID, _ context: inout NodeContext
+    ) {
+        guard let ring = context.ring, !ring.members.isEmpty else {
+            return context.refuse(channel, id, .noRing, "\(context.identity.name) has no ring yet")
+        }
+        switch keySets.apply(change, feeds: &feeds, &context) {
+        case .done: context.reply(channel, id, .done)
+        case .interrupted: context.reply(channel, id, .error(KeySets.interruption))
+        case .full: refuse(channel, id, WatchRefusal.keys.detail(limit: keySets.keyCount), &context)
+        }
+    }
+
+    mutating func waitForKeySet(
+        _ request: KeySetRequest, for channel: ChannelID, _ id: RequestID, _ context: inout NodeContext
+    ) {
+        if let error = feeds.isolation(context) { return context.reply(channel, id, .error(error)) }
+        keySets.wait(request, for: channel, id, &context)
+    }
+
+    mutating func keySetRead(_ session: UInt64, _ key: Key, _ result: OperationResult, _ context: inout NodeContext) {
+        keySets[session]?.finishRead(of: key, result, &context)
+    }
+
     // MARK: Changes
 
     /// A replica reports changed keys.
@@ -175,6 +203,7 @@ struct WatchHub {
             if watch.reads.backlog > keysMax { restart(watch, &context) }
             startDueWork(of: watch, &context)
         }
+        for set in keySets.all { set.receive(changed.keys, &context) }
     }
 
     /// Starts the reads and the page that are due and have room, and schedules the rest.
@@ -250,12 +279,13 @@ struct WatchHub {
     // MARK: Time, members and channels
 
     /// When `tickWatches` has work next.
-    var nextTickMs: UInt64 { min(due.nextMs, feeds.nextTickMs) }
+    var nextTickMs: UInt64 { min(due.nextMs, feeds.nextTickMs, keySets.nextTickMs) }
 
     mutating func tickWatches(_ context: inout NodeContext) {
         tickedWallMs = context.wallMs
         if let untilMs = fullUntilMs, context.nowMs >= untilMs { fullUntilMs = nil }
         feeds.tick(&context)
+        keySets.tick(feeds: &feeds, &context)
         while let prefix = due.popFirst(dueBy: context.nowMs) {
             guard let watch = watches[prefix.bytes] else { continue }
             if watch.isInUse { watch.usedMs = context.nowMs }
@@ -277,7 +307,9 @@ struct WatchHub {
     /// Enough members have answered, or cannot.
     mutating func watchSubscribed(_ feed: [UInt8], _ result: OperationResult, _ context: inout NodeContext) {
         switch feeds.finishRenewal(feed, result, context) {
-        case .began: for watch in watches(on: feed) { restart(watch, &context) }
+        case .began:
+            for watch in watches(on: feed) { restart(watch, &context) }
+            for set in keySets.all { set.readAgain(set.keys(on: feed), &context) }
         case .unbroken:
             guard feeds.canDissolve(feed, context) else { return }
             for watch in watches(on: feed) where watch.prefix != feed {
@@ -285,6 +317,7 @@ struct WatchHub {
                 watch.feed = feeds.attach(watch.prefix, &context)
                 restart(watch, &context)
             }
+            for set in keySets.all { set.leave(feed, feeds: &feeds, &context) }
         case .failed:
             guard case .failed(let code, let detail) = result else { return }
             for starter in watches(on: feed).flatMap({ exchange(&$0.starters, with: []) }) {
@@ -326,6 +359,7 @@ struct WatchHub {
     }
 
     mutating func forgetWatchers(of channel: ChannelID) {
+        for set in keySets.all { set.forgetWaiter(of: channel) }
         for watch in watches.values {
             watch.waiters.removeAll { $0.channel == channel }
             watch.starters.removeAll { $0.channel == channel }
@@ -366,7 +400,8 @@ extension WatchHub {
     var gauges: [NodeStatistics.Item] {
         [
             Statistic.watches.item(watches.count),
-            Statistic.memoryWatchesBytes.item(valueBytes),
+            Statistic.watchedKeys.item(keySets.keyCount),
+            Statistic.memoryWatchesBytes.item(keySets.all.reduce(valueBytes) { $0 + $1.foundBytes }),
             Statistic.watchesFull.item(fullUntilMs == nil ? 0 : 1),
             Statistic.watchExpiryLag.item(
                 tickedWallMs - watches.values.reduce(tickedWallMs) { min($0, $1.expiries.oldestMs) }),

@@ -1,5 +1,5 @@
 extension CoreLimits {
-    /// Bounds of watches of prefixes.
+    /// Bounds of watches.
     package struct Watches: Sendable {
         /// Prefixes that one node watches for its clients.
         package var watchesMax = 1_024
@@ -15,6 +15,13 @@ extension CoreLimits {
         package var watchIdleMs: UInt64 = 60_000
         /// A watch without a request for this long, in milliseconds, gives way to a new one. Its client would have asked again by then.
         var evictableAfterMs: UInt64 { 5 * watchTickMs }
+
+        /// Sets of single keys that one node watches. A gateway has one.
+        package var keySetsMax = 256
+        /// The memory of the keys of all sets, in bytes. One set may take half of it.
+        package var keySetBytesMax = 128 << 20
+        /// How long a set outlasts its last request, in milliseconds.
+        package var keySetIdleMs: UInt64 = 10_000
 
         /// The defaults of the configuration reference.
         package init() {}

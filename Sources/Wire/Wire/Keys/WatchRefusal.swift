@@ -2,6 +2,7 @@
 /// recognise them by these words, which all releases send.
 package enum WatchRefusal: String, CaseIterable {
     case prefixes = "prefixes are watched already"
+    case keys = "keys are watched already"
     case waiters = "requests wait for this prefix already"
 
     /// Nil for the detail of any other error.

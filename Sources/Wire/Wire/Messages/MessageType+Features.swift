@@ -17,6 +17,7 @@ extension MessageType {
         case .diskProbe, .diskProbed: .diskProbes
         case .diskReport, .liveScan: .sixthRelease
         case .linkReport, .topicCopiesRequest, .distanceReport, .distantRequest, .distantNodes: .seventhRelease
+        case .changeKeySet, .keySetRequest: .eighthRelease
         case .featuresRequest, .featureReport: .featureReports
         case .clockRequest, .clockReading, .confirmClocks: .fourthRelease
         case .timeRequest, .timeReading: .fifthRelease

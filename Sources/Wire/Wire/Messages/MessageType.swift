@@ -39,6 +39,8 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
     case scanAnswer = 37
     case watchRequest = 38
     case watchAnswer = 39
+    case changeKeySet = 46
+    case keySetRequest = 47
 
     // Transactions.
     case transact = 40
@@ -165,11 +167,11 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
         switch self {
         // generated: bodies
         case .clusterRequest, .statsRequest, .peersRequest, .featuresRequest, .compactRequest, .pin, .keepPin,
-            .unpin, .fetchPin, .offsetRequest, .offsetAnswer, .elected, .subscribed, .signalRequest,
-            .reconfigured, .logQuery, .logState, .batchQuery, .spaceReport, .ringRequest, .rangesTransferred,
-            .done, .diskProbe, .diskProbed, .distanceReport, .distantRequest, .diskReport, .clockRequest,
-            .clockReading, .confirmClocks, .repairRequest, .repairStatus, .timeRequest, .ping, .pong,
-            .reachRequest, .aboutRequest, .eventsRequest, .historyRequest, .countRequest, .traceRequest:
+            .unpin, .fetchPin, .keySetRequest, .offsetRequest, .offsetAnswer, .elected, .subscribed,
+            .signalRequest, .reconfigured, .logQuery, .logState, .batchQuery, .spaceReport, .ringRequest,
+            .rangesTransferred, .done, .diskProbe, .diskProbed, .distanceReport, .distantRequest, .diskReport,
+            .clockRequest, .clockReading, .confirmClocks, .repairRequest, .repairStatus, .timeRequest, .ping,
+            .pong, .reachRequest, .aboutRequest, .eventsRequest, .historyRequest, .countRequest, .traceRequest:
             64
         case .hello, .challenge, .proof, .welcome, .error, .scanPin, .watchRequest, .hold, .electPrimary,
             .subscribe, .deleteIncarnation, .linkReport, .changeRing, .forgetMember, .distantNodes,
@@ -182,10 +184,11 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
             .appended, .bootstrapVote, .extentsRequest, .extents:
             1_052_672
         case .clusterState, .stats, .peers, .featureReport, .pinned, .pinnedLog, .readAnswer, .writeRequest,
-            .writeAnswer, .scanAnswer, .watchAnswer, .transact, .transacted, .publishTagged, .topics, .produce,
-            .fetched, .forward, .accept, .accepted, .replicaState, .replicaPage, .changedKeys, .changeInterests,
-            .signals, .append, .batchCopies, .bootstrapRequest, .ringState, .ringPlan, .rangePage, .tree,
-            .collect, .collected, .reach, .about, .events, .history, .tapped, .counts, .spans:
+            .writeAnswer, .scanAnswer, .watchAnswer, .changeKeySet, .transact, .transacted, .publishTagged,
+            .topics, .produce, .fetched, .forward, .accept, .accepted, .replicaState, .replicaPage,
+            .changedKeys, .changeInterests, .signals, .append, .batchCopies, .bootstrapRequest, .ringState,
+            .ringPlan, .rangePage, .tree, .collect, .collected, .reach, .about, .events, .history, .tapped,
+            .counts, .spans:
             16_777_216
         // end of generated
         }

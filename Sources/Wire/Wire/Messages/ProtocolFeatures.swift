@@ -38,12 +38,14 @@ public struct ProtocolFeatures: OptionSet, Hashable, Sendable {
     public static let sixthRelease = ProtocolFeatures(rawValue: 1 << 18)
     /// The messages and stored formats that release 0.7.0 adds are known.
     public static let seventhRelease = ProtocolFeatures(rawValue: 1 << 19)
+    /// The messages and stored formats that release 0.8.0 adds are known.
+    public static let eighthRelease = ProtocolFeatures(rawValue: 1 << 20)
     // end of generated
 
     /// What this program knows.
     public static let known: ProtocolFeatures = [
         .traceContext, .observation, .rollback, .hosts, .forwarding, .batchRepair,
         .boundedWrites, .diskProbes, .featureReports, .storageCompaction, .transactions, .backupPins, .fourthRelease,
-        .fifthRelease, .sixthRelease, .seventhRelease,
+        .fifthRelease, .sixthRelease, .seventhRelease, .eighthRelease,
     ]
 }

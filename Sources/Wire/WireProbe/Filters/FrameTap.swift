@@ -155,7 +155,7 @@ extension Message {
         switch self {
         case .fetch(let fetch): fetch.waitMs > 0
         case .watchRequest(let watch): watch.waitMs > 0
-        case .signalRequest: true
+        case .signalRequest, .keySetRequest: true
         default: false
         }
     }

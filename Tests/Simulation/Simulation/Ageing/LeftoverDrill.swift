@@ -107,7 +107,8 @@ struct LeftoverDrill {
             [.init(key: timer.key(dueMs: dueMs), kind: .put, value: stored)] + timer.repointing(to: dueMs, from: nil)
         let interests = ChangeInterests(
             session: UInt64(number), sequence: 0, added: [first.topic.rawValue, UInt64(number)], removed: [])
-        return ([.changeInterests(interests)] + requests + [.transact(transaction)]).allSatisfy {
+        let keySet = ChangeKeySet(session: UInt64(number), sequence: 0, added: changes.map(\.0), removed: [])
+        return ([.changeInterests(interests), .changeKeySet(keySet)] + requests + [.transact(transaction)]).allSatisfy {
             succeeds($0, at: number % 3)
         }
     }

@@ -286,3 +286,68 @@ public struct WatchAnswer: Hashable, Sendable {
         position = try WatchPosition(from: &reader)
     }
 }
+
+/// Changes the keys that a node watches for a session. The node reports the present state of each added key
+/// that has one. After `overloaded` the removals have taken effect, and the session goes on without the
+/// additions. Needs the feature `eighthRelease`.
+public struct ChangeKeySet: Hashable, Sendable {
+    /// Chosen at random by the client.
+    public var session: UInt64
+    /// The session's earlier changes; 0 opens it, and a wrong number is `invalid`.
+    public var sequence: UInt64
+    public var added: [Key]
+    public var removed: [Key]
+
+    public init(session: UInt64, sequence: UInt64, added: [Key], removed: [Key]) {
+        self.session = session
+        self.sequence = sequence
+        self.added = added
+        self.removed = removed
+    }
+
+    func encode(into writer: inout ByteWriter) {
+        writer.integer(session)
+        writer.integer(sequence)
+        writer.list(added) { $0.key($1) }
+        writer.list(removed) { $0.key($1) }
+    }
+
+    init(from reader: inout ByteReader) throws(WireError) {
+        session = try reader.integer("session")
+        sequence = try reader.integer("sequence")
+        added = try reader.list("added", max: 1_000, minBytes: 3) { reader throws(WireError) in
+            try reader.key("added")
+        }
+        removed = try reader.list("removed", max: 1_000, minBytes: 3) { reader throws(WireError) in
+            try reader.key("removed")
+        }
+    }
+}
+
+/// Waits for new states of a session's keys. The response's position resumes nothing: after any failure the
+/// client opens another session. A session ends 10 s after its last request. Needs the feature `eighthRelease`.
+public struct KeySetRequest: Hashable, Sendable {
+    public var session: UInt64
+    /// The session's earlier requests for states; a wrong number is `invalid`.
+    public var sequence: UInt64
+    /// How long the response may wait for a state, in milliseconds, up to 60,000.
+    public var waitMs: UInt32
+
+    public init(session: UInt64, sequence: UInt64, waitMs: UInt32) {
+        self.session = session
+        self.sequence = sequence
+        self.waitMs = waitMs
+    }
+
+    func encode(into writer: inout ByteWriter) {
+        writer.integer(session)
+        writer.integer(sequence)
+        writer.integer(waitMs)
+    }
+
+    init(from reader: inout ByteReader) throws(WireError) {
+        session = try reader.integer("session")
+        sequence = try reader.integer("sequence")
+        waitMs = try reader.integer("wait ms", max: 60_000)
+    }
+}

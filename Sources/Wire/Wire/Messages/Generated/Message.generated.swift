@@ -63,6 +63,10 @@ public enum Message: Hashable, Sendable {
     indirect case watchRequest(WatchRequest)
     /// What has changed.
     indirect case watchAnswer(WatchAnswer)
+    /// Changes the keys that a node watches for a session.
+    indirect case changeKeySet(ChangeKeySet)
+    /// Waits for new states of a session's keys.
+    indirect case keySetRequest(KeySetRequest)
     /// Checks, reads and writes keys, publishes records and acknowledges deliveries: all of that, or none.
     indirect case transact(Transact)
     /// The outcome of a transaction.
@@ -294,6 +298,8 @@ public enum Message: Hashable, Sendable {
         case .scanAnswer: .scanAnswer
         case .watchRequest: .watchRequest
         case .watchAnswer: .watchAnswer
+        case .changeKeySet: .changeKeySet
+        case .keySetRequest: .keySetRequest
         case .transact: .transact
         case .transacted: .transacted
         case .hold: .hold
@@ -424,6 +430,8 @@ public enum Message: Hashable, Sendable {
         case .scanAnswer(let body): body.encode(into: &writer)
         case .watchRequest(let body): body.encode(into: &writer)
         case .watchAnswer(let body): body.encode(into: &writer)
+        case .changeKeySet(let body): body.encode(into: &writer)
+        case .keySetRequest(let body): body.encode(into: &writer)
         case .transact(let body): body.encode(into: &writer)
         case .transacted(let body): body.encode(into: &writer)
         case .hold(let body): body.encode(into: &writer)
@@ -554,6 +562,8 @@ public enum Message: Hashable, Sendable {
         case .scanAnswer: self = .scanAnswer(try ScanAnswer(from: &reader))
         case .watchRequest: self = .watchRequest(try WatchRequest(from: &reader))
         case .watchAnswer: self = .watchAnswer(try WatchAnswer(from: &reader))
+        case .changeKeySet: self = .changeKeySet(try ChangeKeySet(from: &reader))
+        case .keySetRequest: self = .keySetRequest(try KeySetRequest(from: &reader))
         case .transact: self = .transact(try Transact(from: &reader))
         case .transacted: self = .transacted(try Transacted(from: &reader))
         case .hold: self = .hold(try HoldKey(from: &reader))
