@@ -218,7 +218,7 @@ let package = Package(
             "Gateway", "Gateway",
             [
                 "JSON", "Telemetry", "Diagnosis", "Wire", "WireTransport", "COpenSSL", "StormoClient", "Claims",
-                "QueueCore", httpTypes, nioCore,
+                "QueueCore", deque, httpTypes, nioCore,
                 nioPosix, nioHTTP1, logging, lifecycle,
             ],
             resources: [.copy("Web")]),

@@ -13,11 +13,11 @@ package final class GatewayContext: Sendable {
     /// cannot fill `requestsInFlightMax`.
     package let waits: ClientSlots
     let metrics = GatewayMetrics()
-    let watchers: ClientSlots
     let memory: GatewayMemory
     let attendance: AttendanceDesk
     let keyWaits: KeyWaits
     let feeds: LiveFeeds
+    let watches: WatchFeeds
     /// Set when the gateway shuts down and takes no new work.
     let draining = StreamEnd()
 
@@ -31,13 +31,11 @@ package final class GatewayContext: Sendable {
         self.logger = logger
         attendance = AttendanceDesk(client: client, gateway: configuration.name)
         let limits = configuration.limits
-        watchers = ClientSlots("watches", capacity: limits.watchersMax, clientPercent: limits.clientSharePercent) {
-            [metrics] in metrics.count(.watchersRefused)
-        }
         keyWaits = KeyWaits(clientPercent: limits.clientSharePercent)
         memory = GatewayMemory(limits) { [metrics] in metrics.count(.memoryRefusals) }
         feeds = LiveFeeds(
             client: client, limits: limits, metrics: metrics, memory: memory, draining: draining, logger: logger)
+        watches = WatchFeeds(feeds)
         waits = ClientSlots(
             "waiting requests", capacity: limits.requestsInFlightMax, clientPercent: limits.clientSharePercent
         ) { [metrics] in metrics.count(.requestsShed) }

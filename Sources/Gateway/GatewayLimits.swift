@@ -60,8 +60,16 @@ package struct GatewayLimits: Sendable, Hashable {
     package var streamRecentEventsMax = 8_192
     /// How long the topics of a stream are still followed after the last client has gone, in ms.
     package var streamLingerMs: UInt64 = 30_000
-    /// Open watches: each holds a request at a node.
-    package var watchersMax = 320
+    /// How long the source of streams may fail before they end, in ms. An election takes less.
+    package var streamStallMs: UInt64 = 5_000
+    /// Open watches. Each takes as much memory as a stream of a topic.
+    package var watchersMax = 16_384
+    /// Different prefixes that are watched: each holds a request at a node, and a page.
+    package var watchedPrefixesMax = 320
+    /// Reads that watches make at a time to catch up.
+    package var watchReadsMax = 64
+    /// The least pause between two comments on a watch, in ms. They are sent after a response of a node.
+    var watchCommentMs: UInt64 { streamCommentMs - min(streamCommentMs, 2 * watchPauseMs) }
     /// Partitions of all topics that streams follow: each holds a request at a node.
     package var topicStreamPartitionsMax = 5_120
     /// Bytes of batches that streams read at a time, and of events that a stream which is behind is sent at a time.
@@ -106,10 +114,10 @@ package struct GatewayLimits: Sendable, Hashable {
     /// Sets the bounds on memory to their shares of `bytes`. With 1 GiB each keeps its default.
     package mutating func divideMemory(_ bytes: Int) {
         (bodyMemoryBytes, pageMemoryBytes, responseMemoryBytes) = (bytes / 4, bytes / 8, bytes / 16 * 3)
-        (topicStreamsMax, recentPagesBytes) = (bytes >> 16, bytes / 16)
+        (topicStreamsMax, watchersMax, recentPagesBytes) = (bytes >> 16, bytes >> 16, bytes / 16)
         // Each of these holds a page or a body of its own.
         let mebibytes = min(bytes >> 20, 1_024)
-        watchersMax = watchersMax * mebibytes / 1_024
+        watchedPrefixesMax = watchedPrefixesMax * mebibytes / 1_024
         largeBodiesMax = largeBodiesMax * mebibytes / 1_024
         topicStreamPartitionsMax = topicStreamPartitionsMax * mebibytes / 1_024
     }

@@ -19,6 +19,7 @@ final class HTTPConnectionHandler: ChannelDuplexHandler, @unchecked Sendable {
     /// Ends the wait of the present request's handler; see ``LongWait``.
     private var interrupt: ((_ hasClientLeft: Bool) -> Void)?
     private var spareBuffer: ByteBuffer?
+    private var isPlain = false
     private var isReadHeld = false
     private var isAdvancing = false
 
@@ -35,6 +36,7 @@ final class HTTPConnectionHandler: ChannelDuplexHandler, @unchecked Sendable {
         let decoder = RequestDecoder(authenticator: pipeline.value.authenticator) { handler.connection.receive($0) }
         try channel.pipeline.syncOperations.addHandlers(decoder.handlers + [handler])
         try HTTPSNegotiation.install(in: channel, by: pipeline.value.configuration.https)
+        handler.isPlain = pipeline.value.configuration.https == nil
     }
 
     /// Calls `interrupt` once, on the channel's event loop, if the client stops sending or the connection drains before the present
@@ -145,7 +147,7 @@ final class HTTPConnectionHandler: ChannelDuplexHandler, @unchecked Sendable {
     private func write(_ response: Response, _ pipeline: Pipeline) {
         // While draining, close keep-alive connections, so that shutdown does not interrupt their next request.
         let framing = connection.beginResponse(isStream: response.stream != nil, isLast: pipeline.draining.isSet)
-        let writer = ResponseWriter(channel: channel, framing: framing)
+        let writer = ResponseWriter(channel: channel, framing: framing, isPlain: isPlain)
         writer.write(response, commonHeaders: pipeline.commonHeaders, reusing: &spareBuffer)
         guard let body = response.stream else {
             return connection.endResponse(isComplete: true, nowMs: SystemClock.monotonicMs)

@@ -16,6 +16,8 @@ struct ResponseFraming: Equatable {
 struct ResponseWriter: Sendable {
     let channel: any Channel
     let framing: ResponseFraming
+    /// Whether the channel passes its bytes to the socket as they are, without TLS.
+    var isPlain = false
     /// It is checked before each part of a stream.
     var access: StreamAccess?
 

@@ -96,6 +96,9 @@ package struct Call: Sendable {
     /// A header's text; that of several lines as one list.
     package func header(_ name: HTTPField.Name) -> String? { head.headers.fields.value(of: name) }
 
+    /// Whether the client asks for an event stream as an `EventSource` does, which gives up for good at an error status.
+    var acceptsEventStream: Bool { header(.accept)?.lowercased().contains("text/event-stream") == true }
+
     /// Behind which event a stream goes on: as browsers say it when they connect again, or as programs say it that cannot set
     /// headers. Nil from the present on.
     package var lastEventID: String? {

@@ -40,6 +40,8 @@ enum GatewayCounter: String, CaseIterable, Sendable {
     case streamClientsDropped = "stream_clients_dropped_total"
     /// Clients of streams that could not get all that they had missed.
     case streamResets = "stream_resets_total"
+    /// Times that streams were ended because their source could not be read.
+    case streamStalls = "stream_stalls_total"
     /// Watches refused or ended since there were too many, or too many keys.
     case watchersRefused = "watches_refused_total"
     /// SQS receives that returned no messages in place of an error.
@@ -69,6 +71,7 @@ enum GatewayCounter: String, CaseIterable, Sendable {
         case .streamsRefused: "Event streams refused because too many were open."
         case .streamClientsDropped: "Clients of event streams dropped because they did not read."
         case .streamResets: "Clients of event streams that could not get all that they had missed."
+        case .streamStalls: "Times that event streams were ended because the cluster could not be read."
         case .watchersRefused: "Watches refused or ended because there were too many, or too many keys."
         case .sqsReceivesFailed:
             "SQS receives that returned no messages because of an outage, overload or a rate limit."

@@ -26,19 +26,13 @@ struct WatchRoutes {
     }
 
     private func watch(_ call: Call) async throws -> Response {
-        let patterns = try Self.patterns(of: call)
-        return try await WatchStream(services.context, prefix: NamePattern.commonPrefix(of: patterns)) { change in
-            switch change {
-            case .put(let key, _), .delete(let key, _):
-                guard patterns.contains(where: { $0.matches(key.bytes) }) else { return nil }
-            default: break
-            }
-            return Self.event(change)
-        }.response(to: call, isOneKey: call.query["key"] != nil)
+        try await WatchStream(services.context, patterns: Self.patterns(of: call), tagsKey: call.query["key"] != nil)
+            .response(to: call)
     }
 
-    @Sendable private static func event(_ change: WatchEvent.Change) -> WatchStream.Event? {
-        var writer = JSONWriter(capacity: 256)
+    /// The event of a change.
+    @Sendable static func event(_ change: WatchEvent.Change) -> WatchStream.Event? {
+        var writer = JSONWriter(capacity: change == .nothing ? 0 : 256)
         switch change {
         case .put(let key, let value):
             guard !key.isSystem else { return nil }

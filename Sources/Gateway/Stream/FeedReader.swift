@@ -5,66 +5,55 @@ import WireTransport
 /// One stream of a ``LiveFeed``. It reads for itself, at its client's pace, whenever it is not in the feed's audience.
 ///
 /// It holds no page while it waits for its client, so one that never reads costs only the bytes that it was sent last.
-struct FeedReader {
-    /// How long a browser waits before it connects again, in ms.
-    private static let retryMs = 2_000
+struct FeedReader: StreamReader {
     /// The partitions that it reads ahead in. Their pages must fit into the gateway's recent pages many times over.
     private static let partitionsAtOnce = 8
 
     private let feed: LiveFeed
-    private let sink: StreamSink
-    /// The name that its memory counts against.
-    private let client: String
+    /// Whether the position that the client gave cannot be resumed.
+    private let isReset: Bool
+    private var pace: StreamPace
     private var cursor: StreamCursor
     /// The partitions in the order of their turns.
     private var turns: [FeedPartition] = []
-    private var sentMs = SystemClock.monotonicMs
     private var advancedMs = SystemClock.monotonicMs
 
     private var limits: GatewayLimits { feed.feeds.limits }
+    private var sink: StreamSink { pace.sink }
 
     /// The response for a stream that is attached to `feed`, and holds `slot`.
-    /// - Parameter isReset: whether the position that the client gave cannot be resumed.
     static func response(
         to call: Call, following feed: LiveFeed, from cursor: StreamCursor, isReset: Bool, slot: ClientSlots.Slot
     ) -> Response {
         .events { [client = call.identity.name] writer in
             let sink = StreamSink(writer)
-            feed.add(sink)
+            feed.markAlone(sink)
             defer {
-                feed.remove(sink)
+                feed.forget(sink)
                 feed.feeds.detach(from: feed)
                 slot.release()
             }
-            var reader = FeedReader(feed: feed, sink: sink, client: client, cursor: cursor)
-            try await withTaskCancellationHandler {
-                try await reader.open(isReset: isReset)
-                while try await reader.catchUp(), let position = await sink.waitForRelease() {
-                    try await reader.resume(at: position)
-                }
-            } onCancel: {
-                sink.end()
-            }
+            let pace = StreamPace(sink, for: client, in: feed.feeds, countsEvents: !feed.isOfApplication)
+            var reader = FeedReader(feed: feed, isReset: isReset, pace: pace, cursor: cursor)
+            try await feed.streams.serve(sink, by: &reader)
         }
     }
 
-    private func open(isReset: Bool) async throws {
-        var text = ServerSentEvent.opening(id: cursor.position.text, retryMs: Self.retryMs)
+    func open() async throws {
+        var text = ServerSentEvent.opening(id: cursor.position.text)
         if isReset { appendReset("{}", to: &text) }
         // Unlike the feed's writes, this one is made even if the stream has just ended: the client needs its position.
         try await sink.writer.send(text)
     }
 
-    private mutating func resume(at position: StreamPosition) async throws {
+    mutating func resume(at position: StreamPosition) async throws {
         cursor.position = position
         try await feed.drain(sink)
     }
 
-    /// Returns true once the stream is in the audience, and false if it has ended.
-    private mutating func catchUp() async throws -> Bool {
-        var room: (bytes: Int, memory: ClientSlots.Slot?) = (limits.streamPartBytes, nil)
+    mutating func catchUp() async throws -> Bool {
         defer {
-            room.memory?.release()
+            pace.release()
             turns = []
         }
         while !sink.isEnded {
@@ -76,10 +65,12 @@ struct FeedReader {
                 break
             }
             let before = cursor.position
-            let (chunk, neededBytes) = nextChunk(toward: target, bytesMax: room.bytes)
-            if let chunk { try await send(chunk) }
-            room.memory.take()?.release()
-            room = try await reserve(neededBytes)
+            var (text, neededBytes) = nextText(toward: target, bytesMax: pace.bytesMax)
+            let cursor = cursor
+            try await pace.send(exchange(&text, with: StreamText()), keepAlive: cursor.keepAlive) { [feed, sink] in
+                try await feed.drain(sink)
+            }
+            try await pace.reserve(neededBytes)
             if cursor.position != before {
                 advancedMs = SystemClock.monotonicMs
             } else if neededBytes == nil {
@@ -89,24 +80,9 @@ struct FeedReader {
         return false
     }
 
-    /// A small part needs no reservation, so a stream goes on even while others hold all of its client's memory.
-    private func reserve(_ neededBytes: Int?) async throws -> (bytes: Int, memory: ClientSlots.Slot?) {
-        guard let neededBytes else { return (limits.streamPartBytes, nil) }
-        let (memory, bytes) = (feed.feeds.memory, max(neededBytes, limits.topicStreamBytesMax))
-        if let slot = memory.reserveEventsIfFree(bytes: bytes, for: client) { return (bytes, slot) }
-        guard neededBytes > limits.streamPartBytes else { return (limits.streamPartBytes, nil) }
-        let slot = try await memory.reserveEvents(bytes: neededBytes, for: client, unlessAtMost: 0)
-        return (neededBytes, slot)
-    }
-
-    private func send(_ chunk: StreamChunk) async throws {
-        try await sink.writer.access?.check()
-        if await !StreamSink.write([(sink, chunk)]).isEmpty { try await feed.drain(sink) }
-    }
-
     /// Reads the pages that are at hand, and asks for those that follow.
     /// - Returns: also the size of the event that has not fitted, if there is one.
-    private mutating func nextChunk(toward target: StreamPosition, bytesMax: Int) -> (StreamChunk?, neededBytes: Int?) {
+    private mutating func nextText(toward target: StreamPosition, bytesMax: Int) -> (StreamText, neededBytes: Int?) {
         let nowMs = SystemClock.monotonicMs
         if turns.count != target.offsets.reduce(0, { $0 + $1.count }) { turns = target.partitions }
         if nowMs >= advancedMs + limits.watchPauseMs {
@@ -128,11 +104,7 @@ struct FeedReader {
                 }
             }
         }
-        if text.bytes.isEmpty, nowMs >= sentMs + limits.streamCommentMs { text.bytes = cursor.keepAlive }
-        guard !text.bytes.isEmpty else { return (nil, neededBytes) }
-        sentMs = nowMs
-        if !feed.isOfApplication { feed.feeds.metrics.count(.streamEvents, by: UInt64(text.events)) }
-        return (StreamChunk(text.bytes), neededBytes)
+        return (text, neededBytes)
     }
 
     private func due(_ target: StreamPosition) -> [FeedPartition] {

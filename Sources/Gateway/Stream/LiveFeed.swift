@@ -6,7 +6,7 @@ import Wire
 import WireTransport
 
 /// Reads the new records of some topics once, and writes their events to all streams that have caught up
-/// (docs/internals/gateway.md). ``StreamAudience`` decides who gets which bytes.
+/// (docs/internals/gateway.md). ``StreamAudience`` decides who gets which bytes, and ``LiveStreams`` writes them.
 final class LiveFeed: Sendable {
     /// How much a feed has read.
     struct Volume: Sendable {
@@ -15,15 +15,14 @@ final class LiveFeed: Sendable {
     }
 
     private struct State {
-        var audience: StreamAudience<StreamSink>
         var shapes: [TopicShape]
-        var streams: Set<StreamSink> = []
         /// The streams that are not in the audience, each with the volume at which its client stopped reading, if it has.
         var alone: [StreamSink: Volume?] = [:]
         var loads: [FeedPartition: PageLoads<StreamSink>] = [:]
         /// As last reported. Recent pages may still have earlier records.
         var firstOffsets: [FeedPartition: Offset] = [:]
         var volume = Volume()
+        var health: [FeedPartition: SourceHealth] = [:]
         var task: Task<Void, Never>?
         var isStopped = false
     }
@@ -31,6 +30,7 @@ final class LiveFeed: Sendable {
     let key: LiveFeeds.Key
     let sources: [StreamSource]
     let feeds: LiveFeeds
+    let streams: LiveStreams<StreamAudience<StreamSink>>
     /// Names its pages among those of all feeds.
     private let number: Int
     private let slot: ClientSlots.Slot?
@@ -42,13 +42,14 @@ final class LiveFeed: Sendable {
     ) {
         (self.key, self.number, self.sources, self.slot, self.feeds) = (key, number, sources, slot, feeds)
         let audience = StreamAudience<StreamSink>(at: StreamPosition(ends), bytesMax: feeds.limits.streamPartBytes)
-        state = Mutex(State(audience: audience, shapes: ends.map(\.shape)))
+        streams = LiveStreams(audience, countingIn: key.isOfApplication ? nil : feeds.metrics)
+        state = Mutex(State(shapes: ends.map(\.shape)))
     }
 
     /// An application's clients want the present: a slow one is dropped, and one that has lost records starts afresh.
-    var isOfApplication: Bool { if case .application = key { true } else { false } }
+    var isOfApplication: Bool { key.isOfApplication }
 
-    var position: StreamPosition { state.withLock { $0.audience.position } }
+    var position: StreamPosition { streams.withAudience { $0.position } }
 
     private var limits: GatewayLimits { feeds.limits }
 
@@ -64,12 +65,11 @@ final class LiveFeed: Sendable {
 
     /// Only ``LiveFeeds`` calls this, once.
     func stop() {
-        let (task, streams) = state.withLock { state in
+        state.withLock { state in
             state.isStopped = true
-            return (state.task.take(), state.streams)
-        }
-        task?.cancel()
-        for sink in streams { sink.end() }
+            return state.task.take()
+        }?.cancel()
+        streams.end()
         feeds.pages.withLock { $0.removeAll(of: number) }
         slot?.release()
     }
@@ -106,37 +106,23 @@ final class LiveFeed: Sendable {
 
     // MARK: Streams
 
-    func add(_ sink: StreamSink) {
-        state.withLock { state in
-            guard !state.isStopped else { return sink.end() }
-            state.streams.insert(sink)
-            state.alone[sink] = .some(nil)
-        }
-    }
+    /// Has a stream outside the audience woken with every tick, until it joins or is forgotten.
+    func markAlone(_ sink: StreamSink) { state.withLock { $0.alone[sink] = .some(nil) } }
 
-    func remove(_ sink: StreamSink) {
-        sink.end()
-        state.withLock { state in
-            state.streams.remove(sink)
-            state.alone[sink] = nil
-            state.audience.release(sink)
-        }
-    }
+    func forget(_ sink: StreamSink) { state.withLock { $0.alone[sink] = nil } }
 
     /// Takes a stream into the audience, and returns nil. If it is behind, returns the position that it has to reach.
     func join(_ sink: StreamSink, at cursor: StreamCursor) -> StreamPosition? {
-        state.withLock { state in
-            guard state.audience.join(sink, at: cursor) else { return state.audience.position }
-            state.alone[sink] = nil
-            return nil
-        }
+        let target = streams.withAudience { $0.join(sink, at: cursor) ? nil : $0.position }
+        if target == nil { forget(sink) }
+        return target
     }
 
     /// Returns when the client of a stream outside the audience has read what it was sent.
     func drain(_ sink: StreamSink) async throws {
         state.withLock { $0.alone[sink] = .some($0.volume) }
         try await sink.drain()
-        state.withLock { $0.alone[sink] = .some(nil) }
+        markAlone(sink)
     }
 
     /// Cuts off a client of an application that does not keep up.
@@ -160,7 +146,7 @@ final class LiveFeed: Sendable {
     private func load(_ partition: FeedPartition, at offsets: [Offset]) {
         for offset in offsets {
             Task.detached(executorPreference: feeds.client.taskExecutor) { [self] in
-                let page = await read(partition, from: offset, waitMs: UInt32(clamping: limits.watchPauseMs))
+                let page = await read(partition, from: offset, isLive: false)
                 if let page { keep(page) } else { feeds.end(self) }
                 let finished = state.withLock { state in
                     state.isStopped
@@ -198,7 +184,7 @@ final class LiveFeed: Sendable {
                 let offset = position[partition]
                 followed.insert(partition)
                 group.addTask { [self] in
-                    await read(partition, from: offset, waitMs: limits.topicStreamWaitMs).map(Step.page) ?? .ended
+                    await read(partition, from: offset, isLive: true).map(Step.page) ?? .ended
                 }
             }
             // Everything in a partition that was added since the feed began is new.
@@ -223,7 +209,7 @@ final class LiveFeed: Sendable {
                     tendStreams()
                     if SystemClock.monotonicMs >= keptAliveMs + limits.streamCommentMs {
                         keptAliveMs = SystemClock.monotonicMs
-                        await deliver(.init(deliveries: state.withLock { $0.audience.keepAlives }))
+                        await streams.keepAlive()
                     }
                     group.addTask { await self.tick() }
                 }
@@ -271,14 +257,21 @@ final class LiveFeed: Sendable {
         feeds.endIfUnused(self)
     }
 
-    /// Returns an empty page after a pause if the cluster fails, and nil if this life of the topic is over.
-    private func read(_ partition: FeedPartition, from offset: Offset, waitMs: UInt32) async -> RecordPage? {
+    /// Returns an empty page after a pause if the cluster fails, and nil if this life of the topic is over or the streams must move on.
+    /// - Parameter isLive: whether it is the feed's own read, which waits for new records.
+    private func read(_ partition: FeedPartition, from offset: Offset, isLive: Bool) async -> RecordPage? {
+        let (startMs, waitMs) = (
+            SystemClock.monotonicMs, isLive ? limits.topicStreamWaitMs : UInt32(clamping: limits.watchPauseMs)
+        )
         let (topic, client) = (sources[partition.topic].topic, feeds.client)
         do throws(ClientError) {
             let fetched = try await client.fetch(
                 topic, partition: partition.index, offset: offset, bytesMax: limits.topicStreamBytesMax, waitMs: waitMs,
                 incarnation: state.withLock { $0.shapes[partition.topic].id })
-            state.withLock { $0.firstOffsets[partition] = fetched.firstOffset }
+            state.withLock { state in
+                state.firstOffsets[partition] = fetched.firstOffset
+                state.health[partition] = nil
+            }
             return RecordPage(partition: partition, offsets: offset..<fetched.nextOffset, records: fetched.records[...])
         } catch {
             switch error {
@@ -289,10 +282,25 @@ final class LiveFeed: Sendable {
                 {
                     return RecordPage(partition: partition, offsets: offset..<first, isGone: true)
                 }
-            default: feeds.logger.debug("a stream waits", metadata: ["topic": "\(topic)", "error": "\(error)"])
+            default:
+                feeds.logger.debug("a stream waits", metadata: ["topic": "\(topic)", "error": "\(error)"])
+                if isLive, isStalled(afterFailureOf: partition, sinceMs: startMs) {
+                    feeds.reportStall(of: "the topic '\(topic)'", error)
+                    return nil
+                }
             }
             try? await Task.sleep(for: .milliseconds(limits.watchPauseMs))
             return RecordPage(partition: partition, offsets: offset..<offset)
+        }
+    }
+
+    /// Whether most partitions have failed for some time, as at a site that is cut off. While fewer fail, the streams get the others.
+    private func isStalled(afterFailureOf partition: FeedPartition, sinceMs: UInt64) -> Bool {
+        state.withLock { state in
+            state.health[partition, default: SourceHealth(nowMs: sinceMs)]
+                .recordFailure(waitMs: limits.topicStreamWaitMs, nowMs: SystemClock.monotonicMs)
+            let stalled = state.health.values.count { $0.failedForMs >= limits.streamStallMs }
+            return !state.isStopped && 2 * stalled > state.shapes.reduce(0) { $0 + $1.epochs.count }
         }
     }
 
@@ -315,38 +323,7 @@ final class LiveFeed: Sendable {
         // First, so that a stream which falls behind finds it.
         keep(page)
         for part in page.parts(bytesMax: limits.streamPartBytes, idBytes: position.textBytesMax) {
-            await deliver(state.withLock { $0.audience.advance(through: part, of: source) })
+            await streams.deliver { $0.advance(through: part, of: source) }
         }
-    }
-
-    /// The audience does not advance meanwhile, so a member that stops reading here stands at its position.
-    private func deliver(_ outputs: StreamAudience<StreamSink>.Outputs) async {
-        guard !outputs.deliveries.isEmpty || !outputs.released.isEmpty else { return }
-        var accesses: Set<StreamAccess> = []
-        var last: StreamAccess?
-        for delivery in outputs.deliveries {
-            for case let access? in delivery.members.lazy.map(\.writer.access) where access !== last {
-                accesses.insert(access)
-                last = access
-            }
-        }
-        let lost = await StreamAccess.findLost(among: Array(accesses))
-        var writes: [(sink: StreamSink, chunk: StreamChunk)] = []
-        for (text, members) in outputs.deliveries {
-            let chunk = StreamChunk(text.bytes)
-            for sink in members {
-                if !lost.isEmpty, let access = sink.writer.access, lost.contains(access) {
-                    sink.writer.channel.close(promise: nil)
-                    sink.end()
-                } else {
-                    writes.append((sink, chunk))
-                }
-            }
-            if !isOfApplication { feeds.metrics.count(.streamEvents, by: UInt64(text.events * members.count)) }
-        }
-        for sink in await StreamSink.write(writes) {
-            if let position = state.withLock({ $0.audience.release(sink) }) { sink.release(at: position) }
-        }
-        for (sink, position) in outputs.released { sink.release(at: position) }
     }
 }

@@ -9,6 +9,8 @@ final class LiveFeeds: Sendable {
     enum Key: Hashable, Sendable {
         case topic(TopicID)
         case application(String)
+
+        var isOfApplication: Bool { if case .application = self { true } else { false } }
     }
 
     private struct Entry {
@@ -32,6 +34,8 @@ final class LiveFeeds: Sendable {
     let logger: Logger
     let pages: Mutex<RecentPages>
     private let state = Mutex(State())
+    /// When a stall was logged last.
+    private let stallLoggedMs = Mutex<UInt64?>(nil)
 
     init(
         client: StormoClient, limits: GatewayLimits, metrics: GatewayMetrics, memory: GatewayMemory,
@@ -104,6 +108,32 @@ final class LiveFeeds: Sendable {
 
     func streamCount(of key: Key) -> Int { state.withLock { $0.entries[key]?.streams ?? 0 } }
 
+    /// Counts that streams end because their source has failed, and logs it at most once a second.
+    func reportStall(of source: String, _ error: ClientError) {
+        metrics.count(.streamStalls)
+        let nowMs = SystemClock.monotonicMs
+        let isDue = stallLoggedMs.withLock { loggedMs in
+            guard loggedMs.map({ nowMs >= $0 + 1_000 }) ?? true else { return false }
+            loggedMs = nowMs
+            return true
+        }
+        guard isDue else { return }
+        logger.warning(
+            "streams end, so that their clients try another gateway",
+            metadata: ["of": "\(source)", "error": "\(error)"])
+    }
+
+    /// The response for a stream that cannot begin during an outage. That of an `EventSource` ends at once, so that it connects again.
+    /// Any other client gets the error, at which the packages go to another gateway.
+    /// - Parameter id: where the client resumes.
+    func deferral(of source: String, for call: Call, at id: String?, after error: ClientError) throws(Problem)
+        -> Response
+    {
+        guard error.isOutage, call.acceptsEventStream else { throw Problem(error) }
+        reportStall(of: source, error)
+        return .events { writer in try await writer.send(ServerSentEvent.opening(id: id)) }
+    }
+
     /// Ends all streams, and refuses new ones.
     func close() {
         let feeds = state.withLock { state in
@@ -111,5 +141,15 @@ final class LiveFeeds: Sendable {
             return state.entries.values.map(\.feed)
         }
         for feed in feeds { end(feed) }
+    }
+}
+
+extension ClientError {
+    /// Whether too few nodes respond to this gateway, or to each other.
+    var isOutage: Bool {
+        switch self {
+        case .noQuorum, .unreachable, .refused(.noQuorum, _), .refused(.notPrimary, _), .refused(.notReady, _): true
+        default: false
+        }
     }
 }

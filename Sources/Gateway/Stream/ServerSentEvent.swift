@@ -8,12 +8,15 @@ enum ServerSentEvent {
     /// Appends an event. Line breaks in JSON stand between its tokens only, where a space means the same. The trace that
     /// the event belongs to is a field of its own, which browsers skip.
     static func append(
-        id: String, name: String, json: [UInt8], trace: TraceContext? = nil, to bytes: inout [UInt8]
+        id: String?, name: String, json: [UInt8], trace: TraceContext? = nil, to bytes: inout [UInt8]
     ) {
         if let trace { bytes.append(contentsOf: "traceparent: \(trace.traceparent)\n".utf8) }
-        bytes.append(contentsOf: "id: ".utf8)
-        bytes.append(contentsOf: id.utf8)
-        bytes.append(contentsOf: "\nevent: ".utf8)
+        if let id {
+            bytes.append(contentsOf: "id: ".utf8)
+            bytes.append(contentsOf: id.utf8)
+            bytes.append(0x0A)
+        }
+        bytes.append(contentsOf: "event: ".utf8)
         bytes.append(contentsOf: name.utf8)
         bytes.append(contentsOf: "\ndata: ".utf8)
         let start = bytes.count
@@ -22,9 +25,9 @@ enum ServerSentEvent {
         bytes.append(contentsOf: "\n\n".utf8)
     }
 
-    /// The first words of a stream: how long to wait before a new connection, and where the stream stands, so that
+    /// The first words of a stream: how long to wait before a new connection in ms, and where the stream stands, so that
     /// somebody who is cut off before the first event still resumes here.
-    static func opening(id: String, retryMs: Int) -> [UInt8] { Array("retry: \(retryMs)\nid: \(id)\n\n".utf8) }
+    static func opening(id: String?) -> [UInt8] { Array("retry: 2000\n\(id.map { "id: \($0)\n" } ?? "")\n".utf8) }
 
     /// Moves the client's position without an event.
     static func position(id: String) -> [UInt8] { Array("id: \(id)\n\n".utf8) }

@@ -1,21 +1,15 @@
 import StormoClient
 import Wire
 
-/// The streams that have caught up with a feed, and the rules by which they join it and fall behind.
-///
-/// Every member gets exactly the events that it would get alone. Members with the same filter and position share their bytes.
-struct StreamAudience<Member: Hashable> {
-    /// What follows from a page.
-    struct Outputs {
-        var deliveries: [(text: StreamText, members: [Member])] = []
-        /// They are members no more, and go on alone at their positions once the deliveries are written.
-        var released: [(member: Member, position: StreamPosition)] = []
-    }
+/// The streams that have caught up with the topics of a feed.
+struct StreamAudience<Member: Hashable & Sendable>: Audience {
+    typealias Outputs = AudienceOutputs<Member, StreamPosition>
 
     /// The next offsets that the feed reads.
     private(set) var position: StreamPosition
     /// The most that a member is sent for one page, in bytes. That is all the memory that it can hold by not reading.
     private let bytesMax: Int
+    private let mutation: AudienceMutation?
     private var filters: [Member: StreamFilter] = [:]
     /// The members that stand at `position`.
     private var groups: [StreamFilter: Set<Member>] = [:]
@@ -24,17 +18,18 @@ struct StreamAudience<Member: Hashable> {
     /// The members that have seen records which the feed has yet to read. They are behind it in no partition.
     private var ahead: [Member: StreamCursor] = [:]
 
-    init(at position: StreamPosition, bytesMax: Int) { (self.position, self.bytesMax) = (position, bytesMax) }
+    init(at position: StreamPosition, bytesMax: Int, mutation: AudienceMutation? = nil) {
+        (self.position, self.bytesMax, self.mutation) = (position, bytesMax, mutation)
+    }
 
     /// Returns false for a stream that is behind the feed, and has to read for itself first.
     mutating func join(_ member: Member, at cursor: StreamCursor) -> Bool {
-        guard cursor.position.distance(to: position) == 0 else { return false }
+        guard cursor.position.distance(to: position) == 0 || mutation == .topicJoinsBehind else { return false }
         filters[member] = cursor.filter
         seat(member, at: cursor)
         return true
     }
 
-    /// Returns where the stream stands; nil if it is no member.
     @discardableResult
     mutating func release(_ member: Member) -> StreamPosition? {
         guard let filter = filters.removeValue(forKey: member) else { return nil }
@@ -74,7 +69,6 @@ struct StreamAudience<Member: Hashable> {
         return outputs
     }
 
-    /// What keeps the members' connections open.
     var keepAlives: [(text: StreamText, members: [Member])] {
         var (keyed, others) = ([Member](), [Member]())
         for (member, filter) in filters {
@@ -86,7 +80,7 @@ struct StreamAudience<Member: Hashable> {
     }
 
     private mutating func seat(_ member: Member, at cursor: StreamCursor) {
-        guard position.distance(to: cursor.position) == 0 else {
+        guard position.distance(to: cursor.position) == 0 || mutation == .topicSeatsAhead else {
             ahead[member] = cursor
             return
         }
@@ -116,7 +110,7 @@ struct StreamAudience<Member: Hashable> {
         var text = StreamText()
         let isWhole = cursor.read(page, of: source, into: &text, bytesMax: bytesMax) == nil
         if text.events > 0 { outputs.deliveries.append((text, members)) }
-        guard !isWhole else { return true }
+        guard !isWhole, mutation != .topicKeepsUnserved else { return true }
         for member in members {
             release(member)
             outputs.released.append((member, cursor.position))

@@ -42,7 +42,17 @@ package final class StreamFeed: Sendable {
     package func response(to call: Call) async throws(Problem) -> Response {
         let slot = try slots.acquire(for: call)
         let feed: LiveFeed
-        do { feed = try await attach(call) } catch {
+        do {
+            switch try await attach(call) {
+            case .success(let attached): feed = attached
+            case .failure(let error):
+                // No position is this short, so a new client gets `reset` when it comes back.
+                let deferral = try feeds.deferral(
+                    of: "the stream '\(name)'", for: call, at: call.lastEventID ?? "0", after: error)
+                slot.release()
+                return deferral
+            }
+        } catch {
             slot.release()
             throw error
         }
@@ -63,12 +73,12 @@ package final class StreamFeed: Sendable {
         return last
     }
 
-    private func attach(_ call: Call) async throws(Problem) -> LiveFeed {
-        if let running = feeds.attach(to: .application(name)) { return running }
+    private func attach(_ call: Call) async throws(Problem) -> Result<LiveFeed, ClientError> {
+        if let running = feeds.attach(to: .application(name)) { return .success(running) }
         // A grant to read permits no creation. Its client gets `reset` if it resumes after the topics were made.
         switch await ends.answer(call.identity.grants == nil) {
-        case .success(let ends): return try feeds.attach(to: .application(name), of: sources, at: ends)
-        case .failure(let error): throw Problem(error)
+        case .success(let ends): return .success(try feeds.attach(to: .application(name), of: sources, at: ends))
+        case .failure(let error): return .failure(error)
         }
     }
 }

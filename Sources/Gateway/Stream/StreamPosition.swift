@@ -43,15 +43,33 @@ struct StreamPosition: Sendable, Hashable {
 
     /// `life-12.0.7-3.4`: hexadecimal life, then per topic its partitions' next offsets in base 36.
     var text: String {
-        var text = String(incarnation, radix: 16)
-        for partitions in offsets {
-            text += "-"
-            for (index, offset) in partitions.enumerated() {
-                if index > 0 { text += "." }
-                text += String(offset, radix: 36)
+        // 36 to the 13th exceeds every offset.
+        String(unsafeUninitializedCapacity: offsets.reduce(8) { $0 + 1 + 14 * $1.count }) { bytes in
+            var count = 0
+            func append(_ byte: UInt8) {
+                bytes[count] = byte
+                count += 1
             }
+            func append(_ number: UInt64, radix: UInt64) {
+                let start = count
+                var rest = number
+                repeat {
+                    append(UInt8(rest % radix) + (rest % radix < 10 ? UInt8(ascii: "0") : UInt8(ascii: "a") - 10))
+                    rest /= radix
+                } while rest > 0
+                var digits = UnsafeMutableBufferPointer(rebasing: bytes[start..<count])
+                digits.reverse()
+            }
+            append(UInt64(incarnation), radix: 16)
+            for partitions in offsets {
+                append(UInt8(ascii: "-"))
+                for (index, offset) in partitions.enumerated() {
+                    if index > 0 { append(UInt8(ascii: ".")) }
+                    append(offset, radix: 36)
+                }
+            }
+            return count
         }
-        return text
     }
 
     /// A generous estimate of the length of `text`.

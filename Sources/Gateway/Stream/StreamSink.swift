@@ -1,3 +1,4 @@
+import Glibc
 import NIOCore
 import Synchronization
 
@@ -28,13 +29,14 @@ final class StreamSink: Hashable, Sendable {
     private struct State {
         var isWoken = false
         var waiter: UnsafeContinuation<Void, Never>?
-        var releasedAt: StreamPosition?
     }
 
     let writer: ResponseWriter
     private let loop: any EventLoop
     private let hasEnded = Atomic(false)
     private let state = Mutex(State())
+    /// The connection's socket while the channel has nothing to write and changes no bytes. Only the event loop uses it.
+    private nonisolated(unsafe) var idleSocket: NIOBSDSocket.Handle?
 
     init(_ writer: ResponseWriter) { (self.writer, loop) = (writer, writer.channel.eventLoop) }
 
@@ -69,21 +71,6 @@ final class StreamSink: Hashable, Sendable {
         }?.resume()
     }
 
-    /// Hands the stream back to its task.
-    func release(at position: StreamPosition) {
-        state.withLock { $0.releasedAt = position }
-        wake()
-    }
-
-    /// Waits for `release`; nil if the stream ends first.
-    func waitForRelease() async -> StreamPosition? {
-        while !isEnded {
-            if let position = state.withLock({ $0.releasedAt.take() }) { return position }
-            await wait()
-        }
-        return nil
-    }
-
     /// Returns when the socket has taken all that was written.
     func drain() async throws { try await writer.channel.writeAndFlush(ByteBuffer()).get() }
 
@@ -116,7 +103,21 @@ final class StreamSink: Hashable, Sendable {
     /// Returns whether the socket has taken all bytes.
     private func write(_ chunk: StreamChunk) -> Bool {
         guard !isEnded, !writer.framing.omitsBody else { return true }
-        writer.channel.writeAndFlush(chunk.buffer(for: writer.framing), promise: nil)
-        return (try? writer.channel.syncOptions?.getOption(.bufferedWritableBytes)) == 0
+        var rest = chunk.buffer(for: writer.framing)
+        // The channel's pipeline and queue would add a quarter to the cost. Only its event loop closes the socket.
+        if let socket = idleSocket, writer.channel.isActive {
+            let sent = rest.withUnsafeReadableBytes { send(socket, $0.baseAddress, $0.count, Int32(MSG_NOSIGNAL)) }
+            guard sent < rest.readableBytes else { return true }
+            rest.moveReaderIndex(forwardBy: max(0, sent))
+        }
+        writer.channel.writeAndFlush(rest, promise: nil)
+        let isTaken = (try? writer.channel.syncOptions?.getOption(.bufferedWritableBytes)) == 0
+        idleSocket = nil
+        if isTaken, writer.isPlain {
+            idleSocket = try? writer.channel.pipeline.syncOperations.withUnsafeTransportIfAvailable(
+                of: NIOBSDSocket.Handle.self
+            ) { $0 }
+        }
+        return isTaken
     }
 }

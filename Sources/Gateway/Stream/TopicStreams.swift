@@ -10,6 +10,19 @@ struct TopicStreams: Sendable {
     /// A crowd that opens one topic shares the requests for its ends.
     private let ends: SharedReads<String, Result<TopicEnds, ClientError>>
 
+    /// A crowd that has opened a topic during an outage shares the search for its beginning.
+    private let offsets: SharedReads<Moment, Result<[Offset], ClientError>>
+
+    /// A second in the life of a topic.
+    private struct Moment: Hashable {
+        /// Begins the id of a stream that has no offsets yet. The seconds since 1970 follow.
+        static let mark: Character = "@"
+
+        let topic: String
+        let partitions: UInt32
+        let seconds: UInt32
+    }
+
     init(feeds: LiveFeeds) {
         func slots(_ what: String, _ capacity: Int) -> ClientSlots {
             ClientSlots(what, capacity: capacity, clientPercent: feeds.limits.clientSharePercent) {
@@ -22,11 +35,18 @@ struct TopicStreams: Sendable {
         ends = SharedReads(on: feeds.client) { topic throws(ClientError) in
             try await TopicEnds.of(topic, by: feeds.client)
         }
+        offsets = SharedReads(on: feeds.client) { moment throws(ClientError) in
+            try await pipelined(Array(0..<moment.partitions), inFlightMax: 16) { partition throws(ClientError) in
+                try await feeds.client.find(moment.topic, partition: partition, .time(UInt64(moment.seconds) * 1_000))
+                    .offset
+            }
+        }
     }
 
     /// Answers a request with a topic's records: after the event whose id the client gives, or else from one end.
     func response(to call: Call, topic: String, filter: StreamFilter, fromEarliest: Bool) async throws -> Response {
         let slot = try streams.acquire(for: call)
+        let openedMs = feeds.client.timeOfDayMs
         do {
             let ends = try await ends.answer(topic).get()
             guard let info = ends.info else { throw TopicRoutes.unknown(topic) }
@@ -40,7 +60,10 @@ struct TopicStreams: Sendable {
                 slot: slot)
         } catch {
             slot.release()
-            throw error
+            guard let error = error as? ClientError else { throw error }
+            let given = call.lastEventID.flatMap { $0.isEmpty ? nil : $0 }
+            let id = given ?? (fromEarliest ? nil : "\(Moment.mark)\(openedMs / 1_000)")
+            return try feeds.deferral(of: "the topic '\(topic)'", for: call, at: id, after: error)
         }
     }
 
@@ -50,6 +73,10 @@ struct TopicStreams: Sendable {
         async throws -> (offsets: [Offset], isReset: Bool)
     {
         let (incarnation, count) = (StreamPosition.incarnation(of: [info.id]), ends.offsets.count)
+        if let lastEventID, lastEventID.first == Moment.mark, let seconds = UInt32(lastEventID.dropFirst()) {
+            let moment = Moment(topic: info.name, partitions: UInt32(count), seconds: seconds)
+            return (try await offsets.answer(moment).get(), false)
+        }
         guard let lastEventID, !lastEventID.isEmpty, let last = StreamPosition(lastEventID, topics: 1) else {
             return (fromEarliest ? ends.firstOffsets : ends.offsets, lastEventID?.isEmpty == false)
         }

@@ -20,6 +20,15 @@ package enum StoredValue {
         (try? JSONValue(parsing: bytes)) ?? String(validating: bytes, as: UTF8.self).map { .string($0) }
     }
 
+    /// The most that the bytes take in JSON, without the names of the members. Only a long value is examined.
+    package static func jsonBytesMax(of bytes: [UInt8]) -> Int {
+        // An escape takes six bytes, and base 64 four for three.
+        guard bytes.count > 256 else { return 8 * bytes.count + 4 }
+        guard !JSONCheck.isValid(bytes) else { return bytes.count }
+        let escaped = bytes.count { $0 < 0x20 || $0 == UInt8(ascii: "\"") || $0 == UInt8(ascii: "\\") }
+        return bytes.count * 7 / 3 + 5 * escaped + 8
+    }
+
     /// The name of the member that holds a value in base 64.
     package static func base64Name(_ name: String) -> String { "\(name)_base64" }
 }

@@ -37,8 +37,7 @@ import Wire
         var random: SplitMix64
         var logs: [[PositionedRecord]] = [[], [], []]
         var ends: [Offset] = [0, 0, 0]
-        var audience = StreamAudience<Int>(
-            at: StreamPosition(incarnation: 1, offsets: [[0, 0, 0]]), bytesMax: partBytes)
+        var audience: StreamAudience<Int>
         var pages = RecentPages(bytesMax: 8_000)
         var streams: [Stream] = []
         var sharedDeliveries = 0
@@ -116,22 +115,38 @@ import Wire
             for block in String(decoding: stream.text, as: UTF8.self).split(separator: "\n\n") where block != ":" {
                 let lines = block.split(separator: "\n")
                 if let data = lines.first(where: { $0.hasPrefix("data: ") }) {
-                    let index = try #require(due.firstIndex { $0.first?.record.value == Array(data.utf8.dropFirst(6)) })
+                    guard let index = due.firstIndex(where: { $0.first?.record.value == Array(data.utf8.dropFirst(6)) })
+                    else { throw StreamViolation("\(data.prefix(40)) is not due") }
                     sent[index] = due[index].removeFirst().position.offset + 1
                 }
                 let id = try #require(StreamPosition(String(lines[0].dropFirst(4)), topics: 1)).offsets[0]
                 for index in id.indices {
                     let next = due[index].first?.position.offset ?? ends[index]
-                    try #require(sent[index] <= id[index] && id[index] <= next)
+                    guard sent[index] <= id[index], id[index] <= next else {
+                        throw StreamViolation("\(lines[0]) is wrong")
+                    }
                 }
             }
-            #expect(due.allSatisfy { $0.isEmpty })
+            guard due.allSatisfy(\.isEmpty) else { throw StreamViolation("records are missing") }
         }
     }
 
     @Test(arguments: UInt64(1)...25)
     func `every stream gets exactly what it would get alone`(seed: UInt64) throws {
-        var world = World(random: SplitMix64(seed: seed))
+        let world = try run(seed)
+        #expect(world.sharedDeliveries > 0 && world.pages.bytes <= 8_000)
+    }
+
+    @Test(arguments: [AudienceMutation.topicJoinsBehind, .topicSeatsAhead, .topicKeepsUnserved])
+    func `a broken rule is noticed`(mutation: AudienceMutation) {
+        #expect(throws: StreamViolation.self) { for seed in UInt64(1)...25 { _ = try run(seed, mutation: mutation) } }
+    }
+
+    private func run(_ seed: UInt64, mutation: AudienceMutation? = nil) throws -> World {
+        let start = StreamPosition(incarnation: 1, offsets: [[0, 0, 0]])
+        var world = World(
+            random: SplitMix64(seed: seed),
+            audience: StreamAudience(at: start, bytesMax: Self.partBytes, mutation: mutation))
         for _ in 0..<8 { try world.open() }
         for member in world.streams.indices { world.catchUp(member) }
         for _ in 0..<400 {
@@ -149,7 +164,7 @@ import Wire
         while world.audience.position.offsets[0] != world.ends { world.advanceFeed(world.draw(0...2)) }
         for member in world.streams.indices { while !world.streams[member].isMember { world.catchUp(member) } }
         for stream in world.streams { try world.check(stream) }
-        #expect(world.sharedDeliveries > 0 && world.pages.bytes <= 8_000)
+        return world
     }
 
     @Test func `a loss by retention releases every member before the gap`() {
@@ -158,7 +173,7 @@ import Wire
         _ = audience.join(1, at: StreamCursor(position: start, filter: .key([1])))
         let gap = RecordPage(partition: FeedPartition(topic: 0, index: 0), offsets: 5..<9, isGone: true)
         let outputs = audience.advance(through: gap, of: Self.source)
-        #expect(outputs.released.map(\.position) == [start] && audience.position.offsets == [[9]])
+        #expect(outputs.released.map(\.place) == [start] && audience.position.offsets == [[9]])
     }
 
     @Test func `recent pages end with their age and with their feed`() {

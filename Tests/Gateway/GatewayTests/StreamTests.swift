@@ -34,7 +34,7 @@ struct ServerSentEventTests {
 
     @Test func whatIsWrittenReadsBack() throws {
         let documents = ["{\"a\":1}", "{\n \"a\" :\r\n [1,\r2]\n}", "\"line\\nbreak: x\"", "1"]
-        var bytes = ServerSentEvent.opening(id: "p0", retryMs: 2_000) + ServerSentEvent.comment
+        var bytes = ServerSentEvent.opening(id: "p0") + ServerSentEvent.comment
         for (index, document) in documents.enumerated() {
             ServerSentEvent.append(id: "p\(index + 1)", name: "drone", json: Array(document.utf8), to: &bytes)
         }

@@ -113,9 +113,13 @@ import WireTransport
     }
 
     @Test func versionsAreRememberedOfTheKeysReportedLast() {
-        var reported = ReportedVersions(max: 3)
+        var reported = RecentKeys<UInt64>(max: 3)
         func news(_ names: String, at time: UInt64) -> String {
-            String(names.filter { reported.isNews(item(String($0), time)) })
+            names.filter { name in
+                guard reported[Key(String(name))] ?? 0 < time else { return false }
+                reported.remember(time, of: Key(String(name)))
+                return true
+            }
         }
         #expect(news("abcd", at: 5) == "abcd")
         #expect(reported.count == 3)

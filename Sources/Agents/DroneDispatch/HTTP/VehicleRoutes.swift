@@ -185,11 +185,8 @@ struct VehicleRoutes {
         let city = try await fleet.cityOfFlights()
         let fleet = fleet
         let last = Mutex(WatchStream.mark(in: call))
-        return try await WatchStream(gateway, prefix: FleetNames.drone(id).bytes) { change in
-            switch change {
-            case .put(let key, _), .delete(let key, _): guard key == FleetNames.drone(id) else { return nil }
-            default: return nil
-            }
+        return try await WatchStream(gateway, key: FleetNames.drone(id)) { change in
+            guard change.subject != nil else { return nil }
             let city = fleet.lastCity ?? city
             let mission = Self.drone(id, in: change).flatMap {
                 MissionDocument($0, city: city, rules: fleet.rules, nowMs: fleet.nowMs())

@@ -55,7 +55,9 @@ extension GatewayConfiguration {
             limit: DescriptorLimit.current, wanted: try settings.optional(GatewaySettings.connectionsMax)
         ).connections
         limits.streamsMax = try settings.value(GatewaySettings.streamsMax)
-        limits.watchersMax = try settings.given(GatewaySettings.watchesMax) ?? limits.watchersMax
+        if let given = try settings.given(GatewaySettings.watchesMax) {
+            (limits.watchersMax, limits.watchedPrefixesMax) = (given, given)
+        }
         limits.clientSharePercent = try settings.value(GatewaySettings.clientShare)
     }
 }

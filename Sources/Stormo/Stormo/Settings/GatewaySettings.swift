@@ -114,9 +114,9 @@ enum GatewaySettings {
         "Open event streams of one application. Further ones are refused as overloaded. Streams of topics are bounded by connections-max "
             + "and memory instead.")
     static let watchesMax = Setting.integer(
-        .gateway, "watches-max", default: 320, in: 1...1_000_000, unit: "watches",
-        "Open watches of keys. Further ones are refused as overloaded; each holds a request at a node. Unless given, fewer "
-            + "when gateway.memory is below 1GiB.")
+        .gateway, "watches-max", default: 16_384, in: 1...1_000_000, unit: "watches",
+        "Open watches of keys and locks. Further ones are refused as overloaded. Unless given, there is one for each 64KiB of "
+            + "gateway.memory, and they watch at most 320 different prefixes, each of which holds a request at a node.")
     static let clientShare = Setting.integer(
         .gateway, "client-share", default: 80, in: 1...100, unit: "percent",
         "Share of memory, watches-max and streams-max that one token or user may hold, and of requests-max that it may fill with requests that "

@@ -73,25 +73,10 @@ public struct KeyWatch: AsyncSequence, Sendable {
             }
         }
 
-        /// Makes the first request without waiting for changes. Throws only if the nodes are at a limit of watches; `next` retries
-        /// after other failures.
-        package mutating func open() async throws(ClientError) {
-            do throws(ClientError) {
-                pending = cursor.take(try await request(waitMs: 0, patienceMs: ClientLimits.watchMs / 4)).reversed()
-            } catch {
-                if case .overloaded(let detail) = error, WatchRefusal(detail: detail) != nil { throw error }
-            }
-        }
-
-        /// - Parameter patienceMs: extends the timeout, for the wait or for a scan.
-        private func request(waitMs: UInt32, patienceMs: UInt32) async throws(ClientError) -> WatchAnswer {
-            // By the prefix as if it were a key: all who watch it share what one node keeps for them.
-            let request = WatchRequest(prefix: prefix, position: cursor.position, waitMs: waitMs)
-            guard
-                case .watchAnswer(let answer) = try await router.engine.send(
-                    .watchRequest(request), to: .key(Key(prefix)), safety: .repeatable, waitMs: UInt64(patienceMs))
-            else { throw Router.unexpectedAnswer }
-            return answer
+        private func request() async throws(ClientError) -> WatchAnswer {
+            try await router.watch(
+                WatchRequest(prefix: prefix, position: cursor.position, waitMs: waitMs),
+                patienceMs: ClientLimits.watchMs)
         }
 
         /// Asks until there is an answer.
@@ -100,7 +85,7 @@ public struct KeyWatch: AsyncSequence, Sendable {
             while true {
                 try Task.checkCancellation()
                 do throws(ClientError) {
-                    return try await request(waitMs: waitMs, patienceMs: ClientLimits.watchMs)
+                    return try await request()
                 } catch {
                     if Task.isCancelled { throw CancellationError() }
                     switch error {

@@ -1,10 +1,10 @@
-import Wire
+package import Wire
 
 /// How far a watch is, and what it has reported: a value, so that the order of events follows from the answers alone.
-struct WatchCursor: Sendable {
+package struct WatchCursor: Sendable {
     /// Where the next request goes on; nil: at the beginning.
     private(set) var position: WatchPosition?
-    private var reported: ReportedVersions
+    private var reported: RecentKeys<KeyState>
     /// Whether the scan that goes on is the first thing reported: who hears it knows no key yet that could be gone.
     private var isFirstScan: Bool
     /// The last version that was reported behind the position.
@@ -14,12 +14,18 @@ struct WatchCursor: Sendable {
     init(position: WatchPosition?, last: Ballot? = nil, versionsMax: Int = ClientLimits.watchedVersionsMax) {
         self.position = position
         self.last = last
-        reported = ReportedVersions(max: versionsMax)
+        reported = RecentKeys(max: versionsMax)
         isFirstScan = position == nil
     }
 
+    /// A cursor that remembers no key, for a caller that drops repeated and older states itself.
+    package init(position: WatchPosition?, last: Ballot?, isFirstScan: Bool) {
+        self.init(position: position, last: last, versionsMax: 0)
+        self.isFirstScan = isFirstScan
+    }
+
     /// The events of an answer to a request that went out with the present position.
-    mutating func take(_ answer: WatchAnswer) -> [WatchEvent] {
+    package mutating func take(_ answer: WatchAnswer) -> [WatchEvent] {
         var before = position
         var events: [WatchEvent] = []
         if answer.isReset {
@@ -31,12 +37,9 @@ struct WatchCursor: Sendable {
         }
         let isScan = isScan(answer)
         for item in unreported(answer.items, isScan) {
-            if isFirstScan, item.cell.content == .tombstone, !reported.has(item.key) { continue }
-            guard reported.isNews(item) else { continue }
-            let change: WatchEvent.Change =
-                if let value = VersionedValue(item.cell) { .put(item.key, value) } else {
-                    .delete(item.key, version: item.cell.version)
-                }
+            if isFirstScan, item.cell.content == .tombstone, reported[item.key] == nil { continue }
+            guard recordIfNews(item) else { continue }
+            let change = WatchEvent.Change(item)
             if isScan {
                 // In the order of keys: the scan can go on behind each of them.
                 var place = answer.position
@@ -59,6 +62,14 @@ struct WatchCursor: Sendable {
         return events
     }
 
+    /// Returns whether a state is later than the last one reported of its key, which it then replaces.
+    private mutating func recordIfNews(_ item: ScanItem) -> Bool {
+        let state = KeyState(item.cell)
+        guard reported[item.key].map({ $0 < state }) ?? true else { return false }
+        reported.remember(state, of: item.key)
+        return true
+    }
+
     /// Whether an answer is a page of a scan. Only the node of a position knows what has changed since.
     private func isScan(_ answer: WatchAnswer) -> Bool {
         guard let position, !answer.isReset else { return true }
@@ -72,58 +83,23 @@ struct WatchCursor: Sendable {
         guard let last, !isScan, let index = items.firstIndex(where: { $0.cell.version == last }) else {
             return items[...]
         }
-        for item in items[...index] { _ = reported.isNews(item) }
+        for item in items[...index] { _ = recordIfNews(item) }
         return items[(index + 1)...]
     }
 }
 
-/// The last state reported of each key, of the keys reported most recently. Versions of a key only ever grow, so one that is not
-/// above the last is no news; but a value that has expired is reported once more, as gone.
-struct ReportedVersions {
-    private struct Reported {
-        var version: Ballot
-        var isGone: Bool
+extension WatchEvent.Change {
+    /// The `put` or the `delete` that reports a state.
+    package init(_ item: ScanItem) {
+        self = VersionedValue(item.cell).map { .put(item.key, $0) } ?? .delete(item.key, version: item.cell.version)
     }
 
-    private var versions: [Key: Reported] = [:]
-    /// The keys in the order in which they were first reported, from `oldest` on and around.
-    private var order: [Key] = []
-    private var oldest = 0
-    private let max: Int
-
-    /// A memory of at most `max` keys.
-    init(max: Int) { self.max = max }
-
-    /// Keys remembered.
-    var count: Int { versions.count }
-
-    /// Whether a key was reported and is remembered.
-    func has(_ key: Key) -> Bool { versions[key] != nil }
-
-    /// Whether a state is later than the last one reported of its key, which it then is itself.
-    mutating func isNews(_ item: ScanItem) -> Bool {
-        let key = item.key
-        let reported = Reported(version: item.cell.version, isGone: item.cell.content == .tombstone)
-        if let last = versions[key] {
-            guard reported.version > last.version || reported.version == last.version && reported.isGone && !last.isGone
-            else {
-                return false
-            }
-        } else if order.count < max {
-            order.append(key)
-        } else {
-            versions[order[oldest]] = nil
-            order[oldest] = key
-            oldest = (oldest + 1) % max
+    /// The key and the state that a `put` or a `delete` reports.
+    package var subject: (key: Key, state: KeyState)? {
+        switch self {
+        case .put(let key, let value): (key, KeyState(version: value.version, isGone: false))
+        case .delete(let key, let version): (key, KeyState(version: version, isGone: true))
+        case .reset, .nothing: nil
         }
-        versions[key] = reported
-        return true
-    }
-
-    /// Forgets everything.
-    mutating func removeAll() {
-        versions = [:]
-        order = []
-        oldest = 0
     }
 }

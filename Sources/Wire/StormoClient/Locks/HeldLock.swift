@@ -29,38 +29,48 @@ public struct LockWatch: AsyncSequence, Sendable {
 
     /// Returns one holder after the other.
     public struct Iterator: AsyncIteratorProtocol, Sendable {
-        private let key: Key
         private var events: KeyWatch.Iterator
-        private var holder: HeldLock?
-        private var hasReported = false
-        private var reportedToken: Ballot?
+        private var holders: LockHolders
 
-        init(key: Key, events: KeyWatch.Iterator) {
-            self.key = key
-            self.events = events
-        }
-
-        /// Throws if the nodes are at a limit of watches.
-        package mutating func open() async throws(ClientError) { try await events.open() }
+        init(key: Key, events: KeyWatch.Iterator) { (self.events, holders) = (events, LockHolders(key: key)) }
 
         /// Waits for the next change; the sequence has no end. Throws as ``KeyWatch/Iterator/next()`` does.
         public mutating func next() async throws -> HeldLock?? {
             while let event = try await events.next() {
-                switch event.change {
-                case .reset:
-                    holder = nil
-                    continue
-                case .put(key, let value): holder = HeldLock(value)
-                case .delete(key, _): holder = nil
-                // The watch also sees locks with longer names. This lock sorts before them, so its state is known by now.
-                default: break
-                }
-                guard !hasReported || holder?.token != reportedToken else { continue }
-                (hasReported, reportedToken) = (true, holder?.token)
-                return .some(holder)
+                if let holder = holders.advance(past: event.change) { return .some(holder) }
             }
             return .none
         }
+    }
+}
+
+/// Finds the changes of a lock's holder in a watch of its key.
+package struct LockHolders: Sendable {
+    /// The key of the lock.
+    package let key: Key
+    private var holder: HeldLock?
+    private var hasReported = false
+    private var reportedToken: Ballot?
+
+    init(key: Key) { self.key = key }
+
+    /// For the lock with this name.
+    package init(ofLock name: String) { key = StormoClient.lockKey(name) }
+
+    /// Returns the holder if it is the first one or another one than before.
+    package mutating func advance(past change: WatchEvent.Change) -> HeldLock?? {
+        switch change {
+        case .reset:
+            holder = nil
+            return .none
+        case .put(key, let value): holder = HeldLock(value)
+        case .delete(key, _): holder = nil
+        // The watch also sees locks with longer names. This lock sorts before them, so its state is known by now.
+        default: break
+        }
+        guard !hasReported || holder?.token != reportedToken else { return .none }
+        (hasReported, reportedToken) = (true, holder?.token)
+        return .some(holder)
     }
 }
 

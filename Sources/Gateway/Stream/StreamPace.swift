@@ -1,0 +1,65 @@
+import WireTransport
+
+/// How much a stream outside its audience may send at a time, and the memory that it holds for that.
+///
+/// A small part needs no reservation, so a stream goes on even while others hold all of its client's memory.
+struct StreamPace {
+    /// The most that a stream reserves for several events, in bytes: a watch's page of text.
+    private static let reservedBytesMax = 3 << 20
+
+    let sink: StreamSink
+    /// The name that its memory counts against.
+    private let client: String
+    private let feeds: LiveFeeds
+    private let countsEvents: Bool
+    private var memory: ClientSlots.Slot?
+    private var sentMs = SystemClock.monotonicMs
+    /// What the next text may take.
+    private(set) var bytesMax: Int
+
+    init(_ sink: StreamSink, for client: String, in feeds: LiveFeeds, countsEvents: Bool) {
+        (self.sink, self.client, self.feeds, self.countsEvents) = (sink, client, feeds, countsEvents)
+        bytesMax = feeds.limits.streamPartBytes
+    }
+
+    mutating func release() {
+        memory.take()?.release()
+        bytesMax = feeds.limits.streamPartBytes
+    }
+
+    /// Makes room for a longer text, if the memory is free.
+    mutating func reserveIfFree(_ wantedBytes: Int) {
+        let bytes = min(wantedBytes, Self.reservedBytesMax)
+        guard bytes > bytesMax, let slot = feeds.memory.reserveEventsIfFree(bytes: bytes, for: client) else { return }
+        release()
+        (bytesMax, memory) = (bytes, slot)
+    }
+
+    /// Gives back the room of the last text, and waits for that of an event which has not fitted into it.
+    mutating func reserve(_ neededBytes: Int?) async throws {
+        release()
+        guard let neededBytes else { return }
+        reserveIfFree(max(neededBytes, feeds.limits.topicStreamBytesMax))
+        guard neededBytes > bytesMax else { return }
+        release()
+        memory = try await feeds.memory.reserveEvents(bytes: neededBytes, for: client, unlessAtMost: 0)
+        bytesMax = neededBytes
+    }
+
+    /// Writes a text, or `keepAlive` in place of an empty one after a silence. Returns when the socket has taken it.
+    /// - Parameter drain: waits for the client instead of the sink's own `drain`.
+    mutating func send(
+        _ text: consuming StreamText, keepAlive: @autoclosure () -> [UInt8] = ServerSentEvent.comment,
+        drain: (() async throws -> Void)? = nil
+    ) async throws {
+        let nowMs = SystemClock.monotonicMs
+        if text.bytes.isEmpty, nowMs >= sentMs + feeds.limits.streamCommentMs { text.bytes = keepAlive() }
+        guard !text.bytes.isEmpty else { return }
+        sentMs = nowMs
+        if countsEvents { feeds.metrics.count(.streamEvents, by: UInt64(text.events)) }
+        let chunk = StreamChunk(exchange(&text.bytes, with: []))
+        try await sink.writer.access?.check()
+        guard await !StreamSink.write([(sink, chunk)]).isEmpty else { return }
+        if let drain { try await drain() } else { try await sink.drain() }
+    }
+}
