@@ -34,8 +34,8 @@ struct FeedReader: StreamReader {
                 slot.release()
             }
             let pace = StreamPace(sink, for: client, in: feed.feeds, countsEvents: !feed.isOfApplication)
-            var reader = FeedReader(feed: feed, isReset: isReset, pace: pace, cursor: cursor)
-            try await feed.streams.serve(sink, by: &reader)
+            let reader = OwnReader(FeedReader(feed: feed, isReset: isReset, pace: pace, cursor: cursor))
+            try await feed.streams.serve(sink, by: reader)
         }
     }
 

@@ -2,7 +2,7 @@ import NIOCore
 import Synchronization
 
 /// One stream while it is outside its audience.
-protocol StreamReader<Place> {
+protocol StreamReader<Place>: SendableMetatype {
     associatedtype Place
 
     /// Sends the first words.
@@ -11,6 +11,26 @@ protocol StreamReader<Place> {
     mutating func catchUp() async throws -> Bool
     /// Takes over from the audience, and returns when the client has read what it was sent.
     mutating func resume(at place: Place) async throws
+}
+
+/// Runs a stream's reader in a task of its own each time. A task keeps the memory of its deepest call until it ends, and the
+/// stream's task lasts for hours.
+final class OwnReader<Reader: StreamReader>: @unchecked Sendable where Reader.Place: Sendable {
+    // Unchecked: the stream's task waits for each run.
+    private var reader: Reader
+
+    init(_ reader: Reader) { self.reader = reader }
+
+    /// Opens the stream, or resumes it at a place, and catches up. Returns false if the stream has ended.
+    fileprivate func run(from place: Reader.Place?) async throws -> Bool {
+        try await withThrowingTaskGroup(of: Bool.self) { group in
+            group.addTask { [self] in
+                if let place { try await reader.resume(at: place) } else { try await reader.open() }
+                return try await reader.catchUp()
+            }
+            return try await group.next() ?? false
+        }
+    }
 }
 
 /// The connections that follow one source, of any kind. It writes what the source's ``Audience`` decides, and hands each stream between
@@ -46,7 +66,7 @@ final class LiveStreams<Rules: Audience<StreamSink>>: Sendable {
     }
 
     /// Runs one stream to its end. Its task sleeps while the stream is in the audience.
-    func serve(_ sink: StreamSink, by reader: inout some StreamReader<Rules.Place>) async throws {
+    func serve(_ sink: StreamSink, by reader: OwnReader<some StreamReader<Rules.Place>>) async throws {
         state.withLock { state in
             if state.isEnded { sink.end() } else { state.streams.insert(sink) }
         }
@@ -59,10 +79,8 @@ final class LiveStreams<Rules: Audience<StreamSink>>: Sendable {
             }
         }
         try await withTaskCancellationHandler {
-            try await reader.open()
-            while try await reader.catchUp(), let place = await waitForRelease(of: sink) {
-                try await reader.resume(at: place)
-            }
+            var isMember = try await reader.run(from: nil)
+            while isMember, let place = await waitForRelease(of: sink) { isMember = try await reader.run(from: place) }
         } onCancel: {
             sink.end()
         }

@@ -149,8 +149,9 @@ package struct WatchStream: Sendable {
                 slot.release()
             }
             let pace = StreamPace(sink, for: client, in: watches.feeds, countsEvents: true)
-            var reader = KeyReader(of: feed, key: key, view: view, from: start, found: first.take(), pace: pace)
-            try await feed.streams.serve(sink, by: &reader)
+            let reader = OwnReader(
+                KeyReader(of: feed, key: key, view: view, from: start, found: first.take(), pace: pace))
+            try await feed.streams.serve(sink, by: reader)
         }
     }
 
@@ -177,8 +178,9 @@ package struct WatchStream: Sendable {
                 StreamSink(writer), PrefixPlace(at: start.id, remembersAll: isFirst, gapStart: gapStart)
             )
             let pace = StreamPace(sink, for: client, in: watches.feeds, countsEvents: true)
-            var reader = PrefixReader(of: feed, view: view, from: start, at: place, answer: first.take(), pace: pace)
-            try await feed.streams.serve(sink, by: &reader)
+            let reader = OwnReader(
+                PrefixReader(of: feed, view: view, from: start, at: place, answer: first.take(), pace: pace))
+            try await feed.streams.serve(sink, by: reader)
         }
     }
 }
