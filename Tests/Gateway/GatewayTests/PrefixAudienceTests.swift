@@ -45,7 +45,8 @@ import Wire
             var from = position?.after == nil ? WatchPosition(time: stamp(), after: [], node: node) : position!
             let keys = cells.keys.filter { Key(from.after!) < $0 }.sorted()
             for key in keys.prefix(5) where found.contains(where: { $0.item.key == key }) { find(key) }
-            from.after = keys.count > 5 ? keys[4].bytes : nil
+            let isRescan = position?.isSynced == true && position?.node == node
+            from.after = keys.count > 5 || isRescan ? keys.prefix(5).last?.bytes : nil
             return WatchAnswer(
                 isReset: false, items: keys.prefix(5).map { ScanItem(key: $0, cell: cells[$0]!) }, position: from)
         }

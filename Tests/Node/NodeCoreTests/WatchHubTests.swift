@@ -106,6 +106,19 @@ import Wire
         #expect(watcher.scans == 1, "what changes is reported without another scan of everything")
     }
 
+    @Test func `a rescan of one page is told from a list of changes`() {
+        let cluster = cluster()
+        let watcher = Watcher(cluster, at: 0, client: 1_000)
+        write(cluster, client: 10, to: 0, "w/a", "1")
+        #expect(settle(cluster, [watcher], ["w/a": "1"]))
+        var old = watcher.position
+        old?.time = HybridTime(milliseconds: cluster.wallMs - 60_000)
+        cluster.request(11, to: 0, .watchRequest(WatchRequest(prefix: Array("w/".utf8), position: old, waitMs: 0)))
+        #expect(cluster.run(forMs: 3_000) { cluster.answer(of: 11) != nil })
+        guard case .watchAnswer(let answer)? = cluster.answer(of: 11) else { return #expect(Bool(false)) }
+        #expect(answer.position.after == Array("w/a".utf8) && !answer.isReset)
+    }
+
     @Test func goesOnAtAnotherNodeAndAfterARestart() {
         let cluster = cluster()
         for index in 0..<5 { write(cluster, client: 10 + index, to: index % 3, "w/\(index)", "a") }

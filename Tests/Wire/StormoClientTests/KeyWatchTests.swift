@@ -80,6 +80,12 @@ import WireTransport
         cursor = WatchCursor(position: events[1].position, last: events[1].last)
         let changed = WatchAnswer(isReset: false, items: [item("b", 7), item("a", 13)], position: position(14))
         #expect(names(cursor.take(changed)) == ["put b@7", "put a@13"])
+        // Nor when it has expired, which keeps its version.
+        cursor = WatchCursor(position: events[1].position, last: events[1].last)
+        var expired = item("a", 8, nil)
+        expired.cell.expiryMs = 1
+        let late = WatchAnswer(isReset: false, items: [item("c", 9), expired], position: position(14))
+        #expect(names(cursor.take(late)) == ["put c@9", "delete a@8"])
     }
 
     @Test func aLostPositionIsReportedOnceAndForgetsVersions() {

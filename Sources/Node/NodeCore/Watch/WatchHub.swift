@@ -100,6 +100,7 @@ struct WatchHub {
         if position == nil || isReset { watch.recordFirstScan(at: from.time) }
         let page = WatchPage.Snapshot(
             channel: channel, request: id, from: from, isReset: isReset,
+            isRescan: !isReset && position?.after == nil && position?.node == context.identity.id,
             isFirstScan: from.node == context.identity.id && watch.firstScans.contains(from.time))
         context.start(.scan(scan), key: Key(watch.prefix), for: .watchPage(.snapshot(watch.prefix, page)))
     }
@@ -132,7 +133,8 @@ struct WatchHub {
                 }
             }
             var position = page.from
-            position.after = answer.resumeAfter
+            // A rescan of one page would look like a list of changes, in which a client skips all before the last that it had.
+            position.after = answer.resumeAfter ?? (page.isRescan ? answer.items.last?.key.bytes : nil)
             context.reply(
                 page.channel, page.request,
                 .watchAnswer(WatchAnswer(isReset: page.isReset, items: answer.items, position: position)))
@@ -376,6 +378,8 @@ enum WatchPage {
         /// The position that the page goes on from.
         let from: WatchPosition
         let isReset: Bool
+        /// Whether it is the first page for a client whose position at this node is too old.
+        let isRescan: Bool
         /// Whether its client knew no key at the time of `from`, and so needs no earlier deletion.
         let isFirstScan: Bool
     }

@@ -83,6 +83,8 @@ package struct WatchCursor: Sendable {
         guard let last, !isScan, let index = items.firstIndex(where: { $0.cell.version == last }) else {
             return items[...]
         }
+        // An expiry keeps the version of its value, but stands later.
+        if items[index].cell.content == .tombstone, items[index].cell.expiryMs != nil { return items[...] }
         for item in items[...index] { _ = recordIfNews(item) }
         return items[(index + 1)...]
     }
