@@ -180,6 +180,10 @@ struct VehicleRoutes {
     }
 
     private func missions(_ call: Call) async throws -> Response {
+        try await WatchStream.outlastingOutage(for: call, in: gateway) { try await openMissions(call) }
+    }
+
+    private func openMissions(_ call: Call) async throws -> Response {
         let id = try Self.id(call)
         guard try await fleet.drone(id) != nil else { throw Self.noDrone(id) }
         let city = try await fleet.cityOfFlights()

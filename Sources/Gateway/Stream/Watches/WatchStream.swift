@@ -70,6 +70,17 @@ package struct WatchStream: Sendable {
     /// The mark of the event that a client goes on from; nil for none.
     package static func mark(in call: Call) -> String? { call.lastEventID.flatMap(WatchID.mark(in:)) }
 
+    /// Runs a handler that reads before it opens a watch. An outage of those reads then does not stop an `EventSource` for good.
+    package static func outlastingOutage(
+        for call: Call, in context: GatewayContext, _ open: () async throws -> Response
+    )
+        async throws -> Response
+    {
+        do { return try await open() } catch let error as ClientError {
+            return try context.feeds.deferral(of: "a watch", for: call, at: call.lastEventID, after: error)
+        }
+    }
+
     private var client: StormoClient { watches.feeds.client }
 
     private var singleKey: Key? {
