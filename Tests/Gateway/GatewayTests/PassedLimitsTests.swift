@@ -11,7 +11,7 @@ import Wire
 
 /// What a client sees beyond a limit.
 @Suite struct PassedLimitsTests {
-    @Test func `a watch gets 503 while the nodes are full, and is served once another has closed`() async throws {
+    @Test func `a prefix gets 503 while the nodes are full, and is served once another has closed`() async throws {
         let oneWatch = { (_: Int, limits: inout CoreLimits) in
             limits.watches.watchesMax = 1
             // A loaded machine must not make the open watch look unused.
@@ -19,20 +19,24 @@ import Wire
         }
         try await RealNodes.with(1, oneWatch) { nodes in
             try await withGateway(seeds: nodes.addresses) { port in
-                func open(_ key: String) throws -> HTTPSocket {
+                func open(_ target: String) throws -> HTTPSocket {
                     let socket = try #require(HTTPSocket(port: port))
-                    socket.send("GET /watch?key=\(key)&synced=true HTTP/1.1\r\nHost: localhost\r\n\r\n")
+                    socket.send("GET \(target) HTTP/1.1\r\nHost: localhost\r\n\r\n")
                     return socket
                 }
-                let first = try open("a")
+                let first = try open("/watch?prefix=a&synced=true")
                 #expect(await first.receive(until: "event: synced").contains("event: synced"))
-                let lock = SideTask { try await HTTPExchange(port, "GET /lock/watch?name=b").code }
-                let refused = try await HTTPExchange(port, "GET /watch?key=b")
+                let refused = try await HTTPExchange(port, "GET /watch?prefix=b")
                 #expect(refused.status == "503" && refused.text.contains("1 prefixes are watched"))
-                #expect(try await lock.value == "overloaded")
+                // Single keys and locks are no prefixes.
+                for (target, event) in [
+                    ("/watch?key=b&synced=true", "event: synced"), ("/lock/watch?name=b", "event: free"),
+                ] {
+                    #expect(try await open(target).receive(until: event).contains(event))
+                }
                 first.finish()
                 await eventually("the closed watch gives way") {
-                    await (try? open("b"))?.receive(until: "\r\n").contains(" 200 ") == true
+                    await (try? open("/watch?prefix=b"))?.receive(until: "\r\n").contains(" 200 ") == true
                 }
             }
         }
