@@ -197,6 +197,7 @@ FRAMES = [
     ("createTopic", "createTopic", {"name": "drone.telemetry", "configuration": DEFAULTS}, {"request_id": 7}),
     ("describeTopics", "describeTopics", {"name": ""}, {"request_id": 8}),
     ("topics", "topics", {"topics": [TOPIC]}, {"flags": 1, "request_id": 8}),
+    ("namedWrite", "namedWrite", {"key": hexed("k"), "name": 6, "change": {"kind": "delete", "condition": {"kind": "absent"}}}, {"request_id": 9}),
     ("changeKeySet", "changeKeySet", {"session": 7, "sequence": 1, "added": [hexed("k")], "removed": [hexed("l")]}, {"request_id": 9}),
     ("keySetRequest", "keySetRequest", {"session": 7, "sequence": 4, "wait_ms": 60_000}, {"request_id": 9}),
     ("changeInterests", "changeInterests", {"session": 7, "sequence": 1, "added": [2, MAX64], "removed": [3]}, {"request_id": 9}),

@@ -112,7 +112,8 @@ extension Message {
     fileprivate var isRefusedWhenWithdrawn: Bool {
         switch self {
         case .readRequest(let read): read.consistency != .local
-        case .writeRequest, .transact, .scanRequest, .watchRequest, .createTopic, .alterTopic, .deleteTopic,
+        case .writeRequest, .namedWrite, .transact, .scanRequest, .watchRequest, .createTopic, .alterTopic,
+            .deleteTopic,
             .deleteIncarnation, .changeRing, .changeKeySet, .keySetRequest:
             true
         default: false
@@ -124,6 +125,7 @@ extension Message {
         switch self {
         case .readRequest(let read): read.key
         case .writeRequest(let write): write.key
+        case .namedWrite(let write): write.key
         case .scanPin(let scan): Key(scan.prefix)
         default: nil
         }
@@ -134,7 +136,7 @@ extension MessageType {
     /// Whether a late copy of this request could undo a later one.
     fileprivate var replacesState: Bool {
         switch self {
-        case .writeRequest, .transact, .createTopic, .alterTopic, .deleteTopic: true
+        case .writeRequest, .namedWrite, .transact, .createTopic, .alterTopic, .deleteTopic: true
         default: false
         }
     }

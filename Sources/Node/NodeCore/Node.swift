@@ -407,6 +407,7 @@ package struct Node {
             coordinator.start(
                 .write(write.change, write.consistency), key: write.key, for: .client(channel, request),
                 versionBound: header.versionBound, &context)
+        case .namedWrite(let write): coordinator.start(write, header, for: .client(channel, request), &context)
         case .scanRequest(let scan):
             coordinator.start(.scan(scan), key: Key(scan.prefix), for: .client(channel, request), &context)
         case .prepare, .accept, .replicaRead, .replicaScan, .liveScan, .rangeRequest, .subscribe:
@@ -425,7 +426,9 @@ package struct Node {
             check(marks, from: peer)
             context.reply(channel, request, rollback.message(for: peer))
         // Transactions
-        case .transact(let body): transactions.transact(body, for: channel, request, &context)
+        case .transact(let body):
+            transactions.transact(
+                body, waitsForRecords: !header.flags.contains(.bounded), for: channel, request, &context)
         case .hold(let hold):
             coordinator.start(.hold(hold.intent), key: hold.key, for: .peer(channel, request), &context)
         case .release(let body):

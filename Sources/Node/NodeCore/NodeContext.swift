@@ -287,6 +287,7 @@ extension NodeContext {
             Statistic.ringEpoch.item(epoch.rawValue),
             Statistic.ringJoint.item(ring?.next != nil ? 1 : 0),
             Statistic.databasesLost.item(era),
+            Statistic.graceMs.item(limits.graceMs),
             Statistic.linksCut.item(peers.members.count { links.isCut(identity.id, $0.identity.id) }),
         ] + signals.statistics
     }

@@ -187,6 +187,7 @@ struct FrameVector: Decodable {
             ("createTopic", .createTopic(CreateTopic(name: "drone.telemetry", configuration: TopicConfiguration()))),
             ("describeTopics", .describeTopics(DescribeTopics(name: ""))),
             ("topics", .topics(Topics(topics: [Samples.topic]))),
+            ("namedWrite", .namedWrite(NamedWrite(key: Key("k"), name: 6, change: .delete(condition: .absent)))),
             ("changeKeySet", .changeKeySet(.init(session: 7, sequence: 1, added: [Key("k")], removed: [Key("l")]))),
             ("keySetRequest", .keySetRequest(KeySetRequest(session: 7, sequence: 4, waitMs: 60_000))),
             ("changeInterests", .changeInterests(.init(session: 7, sequence: 1, added: [2, .max], removed: [3]))),

@@ -59,7 +59,7 @@ import Wire
             20:peersRequest 21:peers 22:featuresRequest 23:featureReport 24:compactRequest \
             25:pin 26:pinned 27:keepPin 28:unpin 29:scanPin 30:fetchPin 31:pinnedLog \
             32:readRequest 33:readAnswer 34:writeRequest 35:writeAnswer 36:scanRequest 37:scanAnswer 38:watchRequest \
-            39:watchAnswer 46:changeKeySet 47:keySetRequest \
+            39:watchAnswer 62:namedWrite 46:changeKeySet 47:keySetRequest \
             40:transact 41:transacted 42:hold 43:held 44:release 45:publishTagged \
             48:createTopic 49:describeTopics 50:topics 51:deleteTopic 52:deleted 53:produce 54:produced \
             55:fetch 56:fetched 57:offsetRequest 58:offsetAnswer 59:alterTopic 60:electPrimary 61:elected 63:forward 64:prepare 65:promise 66:accept 67:accepted 68:refused 69:replicaRead 70:replicaState \

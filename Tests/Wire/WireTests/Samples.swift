@@ -106,6 +106,7 @@ enum Samples {
         messages += [.clusterRequest, .statsRequest, .peersRequest, .deleted]
         messages += [
             .featuresRequest, .compactRequest, .diskProbe(DiskProbe(round: 7, isWithdrawn: true)),
+            .namedWrite(NamedWrite(key: Key("k"), name: 2, change: .put(value: [1], ttlMs: nil, condition: .absent))),
             .changeKeySet(ChangeKeySet(session: .max, sequence: 0, added: [Key("k")], removed: [])),
             .keySetRequest(KeySetRequest(session: .max, sequence: .max, waitMs: 60_000)),
             .changeInterests(ChangeInterests(session: .max, sequence: 0, added: [0, .max], removed: [])),

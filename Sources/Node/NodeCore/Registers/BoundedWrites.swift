@@ -22,7 +22,8 @@ extension RegisterCoordinator {
         guard !operation.versions.isEmpty, !Mutation.boundRefusedWithoutCommit.isOn else {
             return refusePastBound(operation, &context)
         }
-        let present = newest ?? operation.emptyCell
+        var present = newest ?? operation.emptyCell
+        if newest == nil, RetryMutation.refusalGetsName.isOn { present.version = operation.ownVersion }
         propose(operation, present, ballot: operation.ballot, .then(Self.boundPassed), &context)
     }
 
@@ -34,10 +35,22 @@ extension RegisterCoordinator {
         start(.read(read.consistency), key: read.key, for: client, versionBound: bound, &context)
     }
 
+    /// Begins a client's write whose version names its call.
+    mutating func start(_ write: NamedWrite, _ header: FrameHeader, for client: Requester, _ context: inout NodeContext)
+    {
+        guard write.isValid else {
+            let detail = "a named write is a put or a deletion with a condition, and its name is even and not 0"
+            return give(.failed(.invalid, detail), to: client, &context)
+        }
+        start(
+            .write(write.change, .serial), key: write.key, for: client, versionBound: header.versionBound,
+            name: write.name, &context)
+    }
+
     /// Lets a client that loses this node tell its own change from an equal one of another client.
     @inline(__always)
     func announce(_ version: Ballot, of operation: Operation, _ context: inout NodeContext) {
-        guard operation.versionBound != nil, case .write(let change, _) = operation.goal,
+        guard operation.versionBound != nil, operation.name == 0, case .write(let change, _) = operation.goal,
             LostChange.isAnnounced(change, of: operation.key),
             case .client(let channel, let request) = operation.requester
         else { return }
@@ -50,8 +63,12 @@ extension RegisterCoordinator {
 }
 
 extension Operation {
+    /// The version of its own change under its present ballot.
+    var ownVersion: Ballot { name == 0 ? ballot : NamedWrite.version(named: name, under: ballot) }
+
     /// Whether it must not use a ballot that was promised before its request was stamped.
     var needsFreshBallot: Bool {
+        guard name == 0 else { return !RetryMutation.namedWriteTakesPromisedPath.isOn }
         guard versionBound != nil, case .write(let change, _) = goal else { return false }
         return LostChange.needsFreshBallot(change, of: key) && !RetryMutation.creationTakesPromisedPath.isOn
     }

@@ -188,6 +188,8 @@ final class Operation {
     var hasWaitedForTurn = false
     /// No version that this operation makes is later.
     var versionBound: HybridTime?
+    /// What the version of its own change has in place of the node; 0 for a write without a name.
+    var name: UInt64 = 0
     /// The milliseconds by which expiry is judged.
     var stampMs: UInt64 = 0
     /// Greatest hybrid time of the answers of this round, in milliseconds.

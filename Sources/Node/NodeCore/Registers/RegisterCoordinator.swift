@@ -28,6 +28,7 @@ struct RegisterCoordinator {
     /// Begins an operation, or refuses it at once.
     mutating func start(
         _ goal: Operation.Goal, key: Key, for requester: Requester, versionBound: HybridTime? = nil,
+        name: UInt64 = 0,
         _ context: inout NodeContext
     ) {
         guard context.ring?.members.isEmpty == false else {
@@ -62,7 +63,7 @@ struct RegisterCoordinator {
             id: operations.nextID(), key: key, goal: goal, requester: requester, set: set, startedMs: context.nowMs,
             deadlineMs: context.nowMs + (isTree ? context.limits.treeTimeoutMs : context.limits.operationTimeoutMs))
         operation.stampMs = context.stamp().milliseconds
-        operation.versionBound = versionBound
+        (operation.versionBound, operation.name) = (versionBound, name)
         operations.insert(operation)
         context.operationsInFlight = operations.count
         switch goal {
@@ -412,9 +413,14 @@ struct RegisterCoordinator {
             compared?.version = accepted.ballot
         }
         if Mutation.setComparesEpoch.isOn { compared = PartitionConfiguration.passed(compared, for: change) }
-        switch change.evaluate(current: compared, ballot: operation.ballot, stampMs: operation.stampMs) {
+        switch change.evaluate(current: compared, ballot: operation.ownVersion, stampMs: operation.stampMs) {
         case .write where exceedsBound(operation.ballot.time, of: operation):
             refusePastBound(operation, over: newest, &context)
+        case .write(let cell)
+        where operation.name != 0 && cell.version <= newest?.version ?? .zero
+            && !RetryMutation.namedVersionBelowBase.isOn:
+            // Versions must grow, or an old hint would bring the replaced value back. The next ballot is later.
+            prepare(operation, renewedPurpose(operation), &context)
         case .write(let cell):
             if let refusal = context.claimRefusal(of: operation, writing: cell, over: newest) {
                 return finish(operation, .failed(refusal.code, refusal.detail), &context)

@@ -14,16 +14,31 @@ struct PrimaryCalls {
     private var primaries: [PartitionID: (node: NodeID, key: Key)] = [:]
     /// When each partition last took a batch from this node, by the monotonic clock.
     private var publishedMs: [PartitionID: UInt64] = [:]
+    /// Until when each partition counts as slow to report its watermark, by the monotonic clock.
+    private var slowUntilMs: [PartitionID: UInt64] = [:]
 
     /// Forgets the partitions that are not advancing. Each costs its next call one read.
     mutating func dropUnused(_ context: NodeContext) {
         let advancing = publishedMs.filter { isAdvancing($0.key, context) }
         (publishedMs, primaries) = (advancing, primaries.filter { advancing[$0.key] != nil })
+        slowUntilMs = slowUntilMs.filter { $0.value > context.nowMs }
     }
 
     /// Whether a partition takes batches, however long each of them waits.
     func isAdvancing(_ partition: PartitionID, _ context: NodeContext) -> Bool {
         publishedMs[partition].map { context.nowMs < $0 + context.limits.transactions.overdueMs } ?? false
+    }
+
+    /// Whether a partition's watermark is likely to come before a transaction's holds, so that these need not wait for it.
+    func isPrompt(_ partition: PartitionID, _ context: NodeContext) -> Bool {
+        primaries[partition].map { context.peers.isAvailable($0.node) } == true && isAdvancing(partition, context)
+            && slowUntilMs[partition] ?? 0 <= context.nowMs
+    }
+
+    /// Records that an attempt has held its keys in vain for the watermarks of these partitions.
+    mutating func recordDelay(of partitions: [PartitionID], _ context: NodeContext) {
+        if slowUntilMs.count >= Self.partitionsMax { slowUntilMs = [:] }
+        for partition in partitions { slowUntilMs[partition] = context.nowMs + 5 * context.limits.operationTimeoutMs }
     }
 
     func send(_ call: Call, _ context: inout NodeContext) {

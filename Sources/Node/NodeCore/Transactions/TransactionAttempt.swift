@@ -3,7 +3,7 @@ import Wire
 /// One try of a group of requests: it holds or reads every key, plans, reads all keys again, and commits the plan.
 ///
 /// If the second round confirms the first, all keys were as seen at one moment between the rounds. The transaction takes effect at that
-/// moment, so an overwrite after it is simply later.
+/// moment, so an overwrite after it is simply later. A member with one held key needs no second round: the hold is its moment.
 struct TransactionAttempt {
     /// How an attempt ends. Its keys are released in the first four cases.
     enum End {
@@ -32,6 +32,8 @@ struct TransactionAttempt {
     /// The keys that may carry the intent.
     private var held: [Key]
     private var found: [Key: FoundCell] = [:]
+    /// The keys that are read a second time.
+    private let validated: [Key]
     private var confirmed = 0
     private var responses: [Message] = []
     private var decision: TransactionSlot?
@@ -39,6 +41,7 @@ struct TransactionAttempt {
     init(of group: TransactionGroup, claim: (slot: SlotPool.Slot, intent: Intent)?) {
         id = group.first.attemptID
         held = group.keysToHold
+        validated = group.keysToValidate
         self.group = group
         self.claim = claim
     }
@@ -122,10 +125,13 @@ struct TransactionAttempt {
         do throws(TransactionError) {
             try TransactionError.limit(bytes, to: WireLimits.transactionReadBytesMax, "bytes in the keys that it uses")
         } catch { return .refused(error.message) }
-        let due = TransactionMutation.validationStartsEarly.isOn ? [key] : found.count == keys.all.count ? keys.all : []
+        let isLast = found.count == keys.all.count
+        let due =
+            TransactionMutation.validationStartsEarly.isOn ? validated.filter { $0 == key } : isLast ? validated : []
         for key in due { context.start(.read(.quorum), key: key, for: .transaction(.validation(id, key))) }
-        if found.count == keys.all.count { readBarriers(&context) }
-        return nil
+        guard isLast else { return nil }
+        readBarriers(&context)
+        return commitIfConfirmed(&context)
     }
 
     /// A transaction raises its barriers before it releases its keys, so they are read only after all keys.
@@ -137,7 +143,12 @@ struct TransactionAttempt {
     }
 
     private mutating func commitIfConfirmed(_ context: inout NodeContext) -> End? {
-        confirmed == keys.all.count + group.partitions.count ? commit(&context) : nil
+        guard found.count == keys.all.count, confirmed == validated.count + group.partitions.count else { return nil }
+        // Waiting for a primary with the keys held would spread its failure. The next attempt waits before it holds them.
+        guard group.first.watermarksLeft == 0 else {
+            return .failed(ErrorMessage(code: .noQuorum, detail: "a partition's primary did not answer"))
+        }
+        return commit(&context)
     }
 
     /// Replays never get here, so a stored outcome is returned whatever the budget says.

@@ -56,7 +56,9 @@ struct TransactionCoordinator {
 
     // MARK: Inputs
 
-    mutating func transact(_ body: Transact, for channel: ChannelID, _ id: RequestID, _ context: inout NodeContext) {
+    mutating func transact(
+        _ body: Transact, waitsForRecords: Bool, for channel: ChannelID, _ id: RequestID, _ context: inout NodeContext
+    ) {
         let name = context.identity.name
         if let refusal = context.fullDiskRefusal(of: body) { return context.reply(channel, id, .error(refusal)) }
         guard memory.admits(channel), context.hasRoomForBackgroundWork, context.overloadReason == nil else {
@@ -65,7 +67,7 @@ struct TransactionCoordinator {
         do throws(TransactionError) {
             lastID += 1
             let request = try Request(id: lastID, body, channel, id, context)
-            requests[request.id] = request
+            (request.waitsForRecords, requests[request.id]) = (waitsForRecords, request)
             account(request)
             begin(request, &context)
         } catch { context.reply(channel, id, .error(error.message)) }
@@ -163,11 +165,14 @@ struct TransactionCoordinator {
             return retry(request, behind: stalled, &context)
         }
         guard !partitions.isEmpty else { return enqueue(request, &context) }
-        request.phase = .awaitingWatermarks(left: partitions.count)
-        request.watermarks = partitions.map { _ in 0 }
+        request.phase = .awaitingWatermarks
+        (request.watermarks, request.watermarksLeft) = (partitions.map { _ in 0 }, partitions.count)
         for (index, partition) in partitions.enumerated() {
             primaries.askWatermark(
                 of: partition, for: .transaction(.watermark(request.attemptID, batch: index)), &context)
+        }
+        if request.failures == 0, partitions.allSatisfy({ primaries.isPrompt($0, context) }) {
+            enqueue(request, &context)
         }
     }
 
@@ -200,14 +205,16 @@ struct TransactionCoordinator {
     private mutating func record(
         watermark result: OperationResult, of batch: Int, for request: Request, _ context: inout NodeContext
     ) {
-        guard case .awaitingWatermarks(let left) = request.phase else { return }
+        let isWaiting = if case .awaitingWatermarks = request.phase { true } else { false }
         guard case .offsetAnswer(let answer)? = result.response else {
+            // An attempt that has begun fails before its commit.
+            guard isWaiting else { return }
             return retry(
                 request, after: result.error ?? ErrorMessage(code: .noQuorum, detail: "no primary answered"), &context)
         }
         request.watermarks[batch] = answer.highWatermark
-        request.phase = .awaitingWatermarks(left: left - 1)
-        if left == 1 { enqueue(request, &context) }
+        request.watermarksLeft -= 1
+        if isWaiting, request.watermarksLeft == 0 { enqueue(request, &context) }
     }
 
     /// After a conflict a request also holds the keys that it only reads, so that other transactions cannot starve it.
@@ -236,7 +243,7 @@ struct TransactionCoordinator {
     private mutating func start(_ request: Request, claim: (SlotPool.Slot, Intent)?, _ context: inout NodeContext) {
         var group = TransactionGroup(request)
         // While space is short, each request is admitted by its own effects.
-        if !request.runsAlone, context.space.isAmple {
+        if !request.runsAlone, request.watermarksLeft == 0, context.space.isAmple {
             turns.share(request.keysToHold, countMax: context.limits.transactions.groupMembersMax - 1) { [requests] in
                 requests[$0].map { group.add($0) } ?? false
             }
@@ -275,6 +282,7 @@ struct TransactionCoordinator {
             attempt.release(&context)
             deferred.drain(partition, primaries, &context)
         }
+        if group.first.watermarksLeft > 0, case .failed = end { primaries.recordDelay(of: group.partitions, context) }
         if case .failed(_, let key?) = end { group.isolateUsers(of: key) }
         for index in group.members.indices { finishOrRetry(member: index, of: group, after: end, &context) }
         guard let slot = attempt.claim?.slot else { return }
@@ -442,10 +450,15 @@ struct TransactionCoordinator {
         var completion = Completion(
             work: PlanCompletion(id: id, slot: slot.key, version: version, decision, keeping: kept, context), own: slot)
         for (request, response) in zip(group.members, responses) {
-            guard case .transacted(let outcome) = response, !request.body.batches.isEmpty, outcome.failures.isEmpty,
+            guard case .transacted(var outcome) = response, !request.body.batches.isEmpty, outcome.failures.isEmpty,
                 !outcome.isReplayed
             else {
                 finish(request, response, &context)
+                continue
+            }
+            guard request.waitsForRecords else {
+                outcome.isPending = true
+                finish(request, .transacted(outcome), &context)
                 continue
             }
             request.phase = .publishing(outcome)
@@ -454,7 +467,7 @@ struct TransactionCoordinator {
         // Without records the next hold follows the release at once, or carries it.
         // With records it would meet this plan's intent and yield, so the turn lasts as long as the rounds are likely to.
         let turnMs = min(max(limits.turnAfterCommitMs, 2 * (context.nowMs - turn.startedMs)), limits.overdueMs)
-        let untilMs = completion.waiting.isEmpty ? 0 : context.nowMs + turnMs
+        let untilMs = completion.work.partitions.isEmpty ? 0 : context.nowMs + turnMs
         completion.turn = (group.keysToHold, untilMs)
         start(completion, id: id, &context)
     }

@@ -25,11 +25,21 @@ struct TransactionGroup {
     var first: TransactionRequest { members[0] }
     var isShared: Bool { members.count > 1 }
 
+    /// The keys that are not held, and those that a member uses together with another. Outcomes do not count: nothing overwrites them.
+    var keysToValidate: [Key] {
+        var alone = Set(keysToHold)
+        for member in members {
+            let own = member.keys.all.filter { SystemKeys($0) != .outcome }
+            if own.count > 1 { alone.subtract(own) }
+        }
+        return keys.all.filter { !alone.contains($0) }
+    }
+
     /// Adds a member, or returns false if it does not fit.
     mutating func add(_ request: TransactionRequest) -> Bool {
         let body = request.body
         let targets = body.batches.map(\.partition).filter { !partitions.contains($0) }
-        guard !request.runsAlone, keys.all.count + request.keys.all.count <= Self.keysMax,
+        guard !request.runsAlone, request.watermarksLeft == 0, keys.all.count + request.keys.all.count <= Self.keysMax,
             bytes + body.effectBytes <= Self.bytesMax,
             records + body.recordCount <= WireLimits.transactionRecordsMax,
             partitions.count + targets.count <= WireLimits.transactionPartitionsMax,

@@ -5,7 +5,7 @@ final class TransactionRequest {
     enum Phase {
         case awaitingMarker
         /// It holds nothing yet, so a partition that is down blocks no key.
-        case awaitingWatermarks(left: Int)
+        case awaitingWatermarks
         case awaitingTurn
         case awaitingSlot
         case attempting
@@ -30,6 +30,10 @@ final class TransactionRequest {
     var failures = 0
     var lastFailure: ErrorMessage?
     var watermarks: [Offset] = []
+    /// The primaries that have yet to report theirs. The request cannot commit before they have.
+    var watermarksLeft = 0
+    /// False if its client wants the response right after the commit.
+    var waitsForRecords = true
     var keysToHold: [Key] = []
     /// Set while an attempt runs. It refers back to this request, so the attempt's end must clear it.
     var turn: TransactionTurn?

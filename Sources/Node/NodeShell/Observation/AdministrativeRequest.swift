@@ -36,6 +36,7 @@ struct AdministrativeRequest {
         case .compactRequest: Self("begin", "a compaction")
         case .writeRequest(let request) where request.key == .accounts: Self("change", "users or tokens")
         case .writeRequest(let request): of(request.change, at: request.key, by: role)
+        case .namedWrite(let request): of(request.change, at: request.key, by: role)
         case .transact(let request) where role != .gateway:
             request.writes.lazy.compactMap { of(nil, at: $0.key, by: role) }.first
         // Gateways read these all the time, to know their callers.

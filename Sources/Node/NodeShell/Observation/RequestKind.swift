@@ -22,6 +22,7 @@ enum RequestKind: String, CaseIterable {
         switch message {
         case .readRequest: self = .get
         case .writeRequest(let write): self = write.change.isConditional ? .cas : .put
+        case .namedWrite: self = .cas
         case .scanRequest: self = .scan
         case .produce: self = .publish
         case .transact: self = .txn
@@ -55,6 +56,7 @@ enum RequestSubject {
         switch message {
         case .readRequest(let request), .replicaRead(let request): self = .key(request.key)
         case .writeRequest(let request): self = .key(request.key)
+        case .namedWrite(let request): self = .key(request.key)
         case .prepare(let request): self = .key(request.key)
         case .accept(let request): self = .key(request.key)
         case .scanRequest(let request), .replicaScan(let request): self = .prefix(request.prefix)

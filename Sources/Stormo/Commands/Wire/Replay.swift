@@ -62,6 +62,7 @@ struct Replay: Sendable {
             case .readRequest(let read): _ = try await client.get(read.key, consistency: read.consistency)
             case .writeRequest(let write):
                 _ = try await client.write(write.key, write.change, consistency: write.consistency)
+            case .namedWrite(let write): _ = try await client.write(write.key, write.change, consistency: .serial)
             case .scanRequest(let scan):
                 _ = try await client.scan(
                     prefix: scan.prefix, after: scan.after, limit: Int(scan.limit), keysOnly: scan.keysOnly)

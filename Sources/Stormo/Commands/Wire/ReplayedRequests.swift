@@ -118,7 +118,7 @@ extension Message {
     fileprivate var isReplayedWrite: Bool? {
         switch self {
         case .readRequest, .scanRequest, .fetch, .describeTopics: false
-        case .writeRequest, .produce: true
+        case .writeRequest, .namedWrite, .produce: true
         default: nil
         }
     }

@@ -27,7 +27,7 @@ public struct FrameHeader: Hashable, Sendable {
         public static let compressed = Flags(rawValue: 2)
         /// A trace context stands before the body.
         public static let traced = Flags(rawValue: 4)
-        /// The write's version must not be later than ``FrameHeader/versionBound``.
+        /// The write's version must not be later than ``FrameHeader/versionBound``. A transaction does not wait for its records.
         public static let bounded = Flags(rawValue: 16)
         /// All bits that this version knows.
         public static let known: Flags = [.answer, .compressed, .traced, .bounded]

@@ -2,7 +2,8 @@ extension MessageType {
     /// Whether it is about a single key. Such frames that arrive in a row are handled as one batch.
     package var isBatched: Bool {
         switch self {
-        case .readRequest, .readAnswer, .writeRequest, .writeAnswer, .prepare, .promise, .accept, .accepted, .refused,
+        case .readRequest, .readAnswer, .writeRequest, .namedWrite, .writeAnswer, .prepare, .promise, .accept,
+            .accepted, .refused,
             .replicaRead, .replicaState:
             true
         default: false
@@ -17,7 +18,7 @@ extension MessageType {
         case .diskProbe, .diskProbed: .diskProbes
         case .diskReport, .liveScan: .sixthRelease
         case .linkReport, .topicCopiesRequest, .distanceReport, .distantRequest, .distantNodes: .seventhRelease
-        case .changeKeySet, .keySetRequest: .eighthRelease
+        case .changeKeySet, .keySetRequest, .namedWrite: .eighthRelease
         case .featuresRequest, .featureReport: .featureReports
         case .clockRequest, .clockReading, .confirmClocks: .fourthRelease
         case .timeRequest, .timeReading: .fifthRelease

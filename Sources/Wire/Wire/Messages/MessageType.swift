@@ -39,6 +39,7 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
     case scanAnswer = 37
     case watchRequest = 38
     case watchAnswer = 39
+    case namedWrite = 62
     case changeKeySet = 46
     case keySetRequest = 47
 
@@ -184,11 +185,11 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
             .appended, .bootstrapVote, .extentsRequest, .extents:
             1_052_672
         case .clusterState, .stats, .peers, .featureReport, .pinned, .pinnedLog, .readAnswer, .writeRequest,
-            .writeAnswer, .scanAnswer, .watchAnswer, .changeKeySet, .transact, .transacted, .publishTagged,
-            .topics, .produce, .fetched, .forward, .accept, .accepted, .replicaState, .replicaPage,
-            .changedKeys, .changeInterests, .signals, .append, .batchCopies, .bootstrapRequest, .ringState,
-            .ringPlan, .rangePage, .tree, .collect, .collected, .reach, .about, .events, .history, .tapped,
-            .counts, .spans:
+            .writeAnswer, .scanAnswer, .watchAnswer, .namedWrite, .changeKeySet, .transact, .transacted,
+            .publishTagged, .topics, .produce, .fetched, .forward, .accept, .accepted, .replicaState,
+            .replicaPage, .changedKeys, .changeInterests, .signals, .append, .batchCopies, .bootstrapRequest,
+            .ringState, .ringPlan, .rangePage, .tree, .collect, .collected, .reach, .about, .events, .history,
+            .tapped, .counts, .spans:
             16_777_216
         // end of generated
         }

@@ -1,4 +1,4 @@
-/// A bounded conditional write whose coordinator has not responded (docs/internals/clients.md).
+/// A bounded conditional write whose coordinator or gateway has not responded (docs/internals/clients.md).
 ///
 /// A bounded serial read that is stamped after the bound commits the key's state above every version of the write. The coordinator
 /// can then no longer apply it, and the cell tells whether it has.
@@ -13,21 +13,45 @@ package struct LostChange: Sendable {
 
     /// The key.
     package let key: Key
-    private let change: RegisterChange
-    private let coordinator: NodeID
-    private let sentAt: HybridTime
-    /// Whether every version of the write is later than `sentAt`. A ballot that was promised in advance is not.
-    private let followsStamp: Bool
+    /// The read must be stamped after this millisecond.
+    package let settledMs: UInt64
+    private let evidence: Evidence
+
+    /// What tells the write's cell from those of others.
+    private enum Evidence {
+        case announcement(Announced)
+        /// Every version of the write has the name, and is not before the time.
+        case name(UInt64, notBefore: HybridTime)
+    }
+
+    private struct Announced {
+        let change: RegisterChange
+        let coordinator: NodeID
+        let sentAt: HybridTime
+        /// Whether every version of the write is later than `sentAt`. A ballot that was promised in advance is not.
+        let followsStamp: Bool
+    }
 
     /// Nil for anything but a conditional write.
     /// - Parameters:
     ///   - features: those of the connection to the coordinator.
     ///   - sentAt: the stamp of the request's frame.
     package init?(_ message: Message, to coordinator: NodeID, features: ProtocolFeatures, sentAt: HybridTime) {
-        guard case .writeRequest(let request) = message, request.change.isConditional else { return nil }
-        (key, change) = (request.key, request.change)
-        (self.coordinator, self.sentAt) = (coordinator, sentAt)
-        followsStamp = features.contains(.sixthRelease) && Self.needsFreshBallot(request.change, of: request.key)
+        guard let request = message.keyWrite, request.change.isConditional else { return nil }
+        key = request.key
+        settledMs = sentAt.milliseconds + (RetryMutation.changeSettledBeforeBound.isOn ? 0 : FrameHeader.versionBoundMs)
+        if case .namedWrite(let named) = message {
+            evidence = .name(named.name, notBefore: sentAt)
+            return
+        }
+        let followsStamp = features.contains(.sixthRelease) && Self.needsFreshBallot(request.change, of: key)
+        evidence = .announcement(
+            Announced(change: request.change, coordinator: coordinator, sentAt: sentAt, followsStamp: followsStamp))
+    }
+
+    /// The named writes of a call whose first attempt was confined to `window`.
+    package init(named name: UInt64, of key: Key, within window: WriteWindow) {
+        (self.key, settledMs, evidence) = (key, window.settledMs, .name(name, notBefore: window.start.next))
     }
 
     /// Whether the coordinator of a bounded change tells its client each version before it proposes it. The values of system keys
@@ -41,49 +65,60 @@ package struct LostChange: Sendable {
         if case .put(_, _, .absent) = change { !key.isSystem } else { false }
     }
 
-    /// The read must be stamped after this millisecond.
-    package var settledMs: UInt64 { RetryMutation.changeSettledBeforeBound.isOn ? sentAt.milliseconds : boundMs }
-
-    private var boundMs: UInt64 { sentAt.milliseconds + FrameHeader.versionBoundMs }
-
-    /// Judges the result of the read. An announcement can be lost, so a missing one proves nothing.
-    package func verdict(_ cell: Cell?, announced: [Ballot]) -> Verdict {
+    /// Judges the result of the read.
+    /// - Parameter mayBeForgotten: whether nodes may have collected a tombstone that followed the write.
+    package func verdict(_ cell: Cell?, announced: [Ballot] = [], mayBeForgotten: Bool = false) -> Verdict {
         // An earlier release commits nothing for an empty key, so the coordinator's own copy may still surface.
         guard let cell else { return RetryMutation.emptyKeyUnfenced.isOn ? .missing : .unknown }
-        if announced.contains(cell.version) || RetryMutation.equalChangeCountsAsOwn.isOn && mayHaveWritten(cell) {
+        let isOwn: (Ballot) -> Bool =
+            switch evidence {
+            case .announcement: announced.contains
+            case .name(let name, _): { $0.node.rawValue == name }
+            }
+        if isOwn(cell.version) || RetryMutation.equalChangeCountsAsOwn.isOn && mayHaveWritten(cell) {
             return .done(WriteAnswer(applied: true, version: cell.version, expiryMs: cell.expiryMs, current: nil))
         }
-        if let base = cell.base, announced.contains(base) {
+        if let base = cell.base, isOwn(base) {
             return .done(WriteAnswer(applied: true, version: nil, expiryMs: nil, current: nil))
         }
+        guard !mayBeForgotten || RetryMutation.forgottenWriteCountsAsMissing.isOn else { return .unknown }
         if precedesWrite(cell.version) || holdsSameLease(cell) { return .missing }
         // Another client may have sent an equal change to the same node, as with two increments.
         guard !mayHaveWritten(cell) || RetryMutation.equalChangeCountsAsOther.isOn else { return .unknown }
+        guard let base = cell.base else { return RetryMutation.overwriteProvesMissing.isOn ? .missing : .unknown }
         // No write fits between a conditional change and its base.
-        return cell.base.map(precedesWrite) == true ? .missing : .unknown
+        return precedesWrite(base) || RetryMutation.twoChangesProveMissing.isOn ? .missing : .unknown
     }
 
     /// Whether a version is certainly older than those of the write.
     private func precedesWrite(_ version: Ballot) -> Bool {
-        switch change {
-        case .put(_, _, .version(let expected)), .delete(.version(let expected)): version <= expected
-        default: version == .zero || followsStamp && version.time <= sentAt
+        switch evidence {
+        case .name(_, let notBefore): return version.time < notBefore
+        case .announcement(let write):
+            switch write.change {
+            case .put(_, _, .version(let expected)), .delete(.version(let expected)): return version <= expected
+            default: return version == .zero || write.followsStamp && version.time <= write.sentAt
+            }
         }
     }
 
     /// Whether the lease that the write releases or renews is still held. A second renewal does no harm.
     private func holdsSameLease(_ cell: Cell) -> Bool {
-        switch (change, cell.content) {
+        guard case .announcement(let write) = evidence else { return false }
+        return switch (write.change, cell.content) {
         case (.release(let token), .value(let bytes)), (.renew(let token, _), .value(let bytes)):
             (try? Lease(bytes))?.token == token
         default: false
         }
     }
 
+    /// An announcement can be lost, so a missing one proves nothing.
     private func mayHaveWritten(_ cell: Cell) -> Bool {
-        guard cell.version.node == coordinator, cell.version.time.milliseconds <= boundMs else { return false }
+        guard case .announcement(let write) = evidence, cell.version.node == write.coordinator,
+            cell.version.time.milliseconds <= write.sentAt.milliseconds + FrameHeader.versionBoundMs
+        else { return false }
         // A tombstone may be the write's expired value.
-        guard case .put(let value, _, _) = change, case .value(let found) = cell.content else { return true }
+        guard case .put(let value, _, _) = write.change, case .value(let found) = cell.content else { return true }
         return value == found
     }
 }

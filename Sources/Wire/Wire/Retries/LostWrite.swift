@@ -48,7 +48,14 @@ package struct LostWrite: Sendable {
     }
 
     /// What a serial read says that began when the node could give the write no further version.
-    package func verdict(_ cell: Cell?) -> Verdict {
+    /// - Parameter mayBeForgotten: whether nodes may have collected a tombstone that followed the write.
+    package func verdict(_ cell: Cell?, mayBeForgotten: Bool = false) -> Verdict {
+        let verdict = verdict(ofRemembered: cell)
+        guard mayBeForgotten, case .missing = verdict else { return verdict }
+        return .unknown
+    }
+
+    private func verdict(ofRemembered cell: Cell?) -> Verdict {
         guard let cell else { return again(.absent) }
         guard cell.version.time > sentAt else { return again(over: cell) }
         if isOurs(cell) {

@@ -7,6 +7,9 @@ package enum RetryMutation: String, BreakableRule {
     // A conditional write whose coordinator falls silent takes effect once, and only its own client is told so.
     case changeSettledBeforeBound, emptyKeyUnfenced, equalChangeCountsAsOwn, equalChangeCountsAsOther
     case creationTakesPromisedPath
+    // A named write takes effect once, and its retry is told the truth.
+    case namedWriteTakesPromisedPath, namedVersionBelowBase, overwriteProvesMissing, twoChangesProveMissing
+    case refusalGetsName, forgottenWriteCountsAsMissing
     // A lock that passes to a waiter has one holder, with a greater token.
     case handoverKeepsToken, handoverUnconditional
 }

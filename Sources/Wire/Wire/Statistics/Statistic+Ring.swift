@@ -1,10 +1,11 @@
 extension Statistic {
     package static let ringEpoch = Statistic("ring_epoch", "Number of the ring in force.")
+    package static let graceMs = Statistic("grace_ms", "How long the node remembers deleted keys (`node.grace`).")
     package static let ringJoint = Statistic("ring_joint", "1 while the ring changes.")
     package static let transferRangesTotal = Statistic(
         "transfer_ranges_total", "Ranges that the node copies for a change of the ring.")
     package static let transferRangesDone = Statistic("transfer_ranges_done", "Of these, ranges that are copied.")
     package static let transferLeftMs = Statistic("transfer_left_ms", "Estimated time until all are copied.")
 
-    static let ofRing = [ringEpoch, ringJoint, transferRangesTotal, transferRangesDone, transferLeftMs]
+    static let ofRing = [ringEpoch, ringJoint, transferRangesTotal, transferRangesDone, transferLeftMs, graceMs]
 }

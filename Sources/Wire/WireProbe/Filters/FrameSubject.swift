@@ -16,6 +16,7 @@ package struct FrameSubject {
         switch message {
         case .readRequest(let request), .replicaRead(let request): key = request.key.bytes
         case .writeRequest(let request): key = request.key.bytes
+        case .namedWrite(let request): key = request.key.bytes
         case .prepare(let request): key = request.key.bytes
         case .accept(let request): key = request.key.bytes
         case .scanRequest(let request), .replicaScan(let request): key = request.prefix

@@ -287,6 +287,32 @@ public struct WatchAnswer: Hashable, Sendable {
     }
 }
 
+/// A conditional put or deletion whose version names its call (frame.md). Needs the feature `eighthRelease`.
+public struct NamedWrite: Hashable, Sendable {
+    public var key: Key
+    /// Even, and not 0.
+    public var name: UInt64
+    public var change: RegisterChange
+
+    public init(key: Key, name: UInt64, change: RegisterChange) {
+        self.key = key
+        self.name = name
+        self.change = change
+    }
+
+    func encode(into writer: inout ByteWriter) {
+        writer.key(key)
+        writer.integer(name)
+        change.encode(into: &writer)
+    }
+
+    init(from reader: inout ByteReader) throws(WireError) {
+        key = try reader.key("key")
+        name = try reader.integer("name")
+        change = try RegisterChange(from: &reader)
+    }
+}
+
 /// Changes the keys that a node watches for a session. The node reports the present state of each added key
 /// that has one. After `overloaded` the removals have taken effect, and the session goes on without the
 /// additions. Needs the feature `eighthRelease`.

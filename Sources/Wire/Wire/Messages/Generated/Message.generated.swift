@@ -63,6 +63,8 @@ public enum Message: Hashable, Sendable {
     indirect case watchRequest(WatchRequest)
     /// What has changed.
     indirect case watchAnswer(WatchAnswer)
+    /// A conditional put or deletion whose version names its call (frame.md).
+    indirect case namedWrite(NamedWrite)
     /// Changes the keys that a node watches for a session.
     indirect case changeKeySet(ChangeKeySet)
     /// Waits for new states of a session's keys.
@@ -298,6 +300,7 @@ public enum Message: Hashable, Sendable {
         case .scanAnswer: .scanAnswer
         case .watchRequest: .watchRequest
         case .watchAnswer: .watchAnswer
+        case .namedWrite: .namedWrite
         case .changeKeySet: .changeKeySet
         case .keySetRequest: .keySetRequest
         case .transact: .transact
@@ -430,6 +433,7 @@ public enum Message: Hashable, Sendable {
         case .scanAnswer(let body): body.encode(into: &writer)
         case .watchRequest(let body): body.encode(into: &writer)
         case .watchAnswer(let body): body.encode(into: &writer)
+        case .namedWrite(let body): body.encode(into: &writer)
         case .changeKeySet(let body): body.encode(into: &writer)
         case .keySetRequest(let body): body.encode(into: &writer)
         case .transact(let body): body.encode(into: &writer)
@@ -562,6 +566,7 @@ public enum Message: Hashable, Sendable {
         case .scanAnswer: self = .scanAnswer(try ScanAnswer(from: &reader))
         case .watchRequest: self = .watchRequest(try WatchRequest(from: &reader))
         case .watchAnswer: self = .watchAnswer(try WatchAnswer(from: &reader))
+        case .namedWrite: self = .namedWrite(try NamedWrite(from: &reader))
         case .changeKeySet: self = .changeKeySet(try ChangeKeySet(from: &reader))
         case .keySetRequest: self = .keySetRequest(try KeySetRequest(from: &reader))
         case .transact: self = .transact(try Transact(from: &reader))
