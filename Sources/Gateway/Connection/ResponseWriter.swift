@@ -73,7 +73,7 @@ struct ResponseWriter: Sendable {
         channel.writeAndFlush(bytes).whenComplete { _ in memory.release() }
     }
 
-    /// The status line and all headers of a bounded length take 371 bytes at most.
+    /// The status line and all headers of a bounded length take 393 bytes at most.
     private static let fixedBytesMax = 400
     private static let spareBytesMax = 2 << 10
 
@@ -128,6 +128,7 @@ extension ByteCursor {
             hex(time.rawValue)
             literal("\r\n")
         }
+        if stamp.offersNames { literal("Stormo-Write-Ids: w2\r\n") }
         literal("Traceparent: ")
         stamp.trace.writeTraceparent(to: &self)
         literal("\r\n")

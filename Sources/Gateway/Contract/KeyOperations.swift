@@ -104,6 +104,7 @@ extension Operation {
         "compareAndSetKey", .keys, "Writes a key if it has the expected value or version.",
         details:
             "Values are compared as JSON: numbers by exact value, objects regardless of field order.",
+        parameters: [.firstAttempt, .retry, .recall],
         body: .either([
             .closed([
                 .required("key", .keyName),
@@ -123,9 +124,9 @@ extension Operation {
             .problem(
                 .conflict, "comparison_failed",
                 "the key has another value; the error includes `current` and `version`"),
-            computedKey, invalidKey,
+            computedKey, invalidKey, .resultNotRemembered,
         ]
-    ).carryingValues(2)
+    ).carryingValues(2).takingNamedIDsOnly
 
     static func listKeys(_ limits: GatewayLimits) -> Operation {
         Operation(
@@ -335,6 +336,7 @@ extension Operation {
         "acquireLock", .keys, "Acquires a lock, optionally waiting for it.",
         details:
             "The waiters at one gateway are served in order of arrival, and one that disconnects loses its place. A retry with the same `Idempotency-Key` gets the first response. Renew the lock to check that you still hold it.",
+        parameters: [.firstAttempt, .retry],
         body: .closed(
             [
                 lockName,
@@ -352,7 +354,8 @@ extension Operation {
         answers: [
             held,
             .problem(.conflict, "lock_held", "the lock is held, possibly by the same owner; the error says until when"),
-        ])
+        ]
+    ).takingNamedIDsOnly
 
     static let renewLock = Operation(
         "renewLock", .keys, "Extends the lease of a lock.",

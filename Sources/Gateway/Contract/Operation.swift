@@ -125,6 +125,15 @@ package struct Operation: Sendable {
         return operation
     }
 
+    /// The same for a call whose write ids begin with `w2`.
+    var takingNamedIDsOnly: Operation {
+        var operation = self
+        operation.needsNamedID = true
+        return operation
+    }
+
+    /// Whether an `Idempotency-Key` that looks like an id with `w1` is an ordinary key.
+    var needsNamedID = false
     /// Whether it is another name of a call that is described already.
     var isAlias = false
     /// What it does, in a sentence.

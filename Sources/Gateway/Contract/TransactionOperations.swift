@@ -78,13 +78,19 @@ extension Operation {
         "Checks, reads and writes keys, publishes records and acknowledges messages, all or nothing.",
         details:
             "Checks and reads see the state before the writes. `writes` needs the role operator. With an `Idempotency-Key`, a retry gets the first outcome, even after a 504 and even if that is a 409. A transaction without effects ignores the key.",
+        parameters: [
+            .header(
+                "Prefer", .text,
+                "With `respond-async`, a transaction without acknowledgements may respond with 202 before its records are published."
+            )
+        ],
         body: .transaction.example(
             #"{"checks":[{"key":"order/17","absent":true}],"writes":[{"key":"order/17","value":"lamp"},{"key":"orders","increment":1}]}"#
         ), idempotencyKey: .isKeptByNode,
         answers: [
             .json(.transactionResult, "it has committed"),
             .json(
-                .transactionResult, "it has committed, and an unavailable partition gets its records later",
+                .transactionResult, "it has committed, and its records follow, as when a partition is unavailable",
                 status: .accepted),
             .problem(.notFound, "topic_not_found", "a record's topic does not exist"),
             .problem(.notFound, "queue_not_found", "an acknowledgement's queue does not exist"),

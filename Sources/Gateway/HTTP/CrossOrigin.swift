@@ -7,9 +7,9 @@ struct CrossOrigin: Sendable {
 
     private static let exposed =
         "ETag, Idempotency-Replayed, Location, RateLimit, RateLimit-Policy, Retry-After, X-Request-Id, X-Served-By, "
-        + "Stormo-Time"
+        + "Stormo-Time, Stormo-Write-Ids"
     private static let requestHeaders =
-        "Authorization, Content-Type, Idempotency-Key, Idempotency-Scope, If-Match, If-None-Match, Last-Event-ID, "
+        "Authorization, Content-Type, Idempotency-Key, Idempotency-Scope, Prefer, If-Match, If-None-Match, Last-Event-ID, "
         + "X-Request-Id, traceparent, tracestate, baggage"
     /// How long a browser may remember a preflight, in seconds.
     private static let maxAgeSeconds = 600

@@ -18,6 +18,7 @@ extension HTTPField.Name {
     /// See ``ClaimScope``.
     static let idempotencyScope = known("Idempotency-Scope")
     /// See ``SlowKeyRule``.
+    static let prefer = known("Prefer")
     static let keyWait = known("Stormo-Key-Wait-Ms")
     static let lastEventID = known("Last-Event-ID")
     static let rateLimit = known("RateLimit")

@@ -230,7 +230,10 @@ final class Pipeline: Sendable {
         if call.identity.grants != nil { try route.resources?.authorizeBody(of: call) }
         call.attempt = try WriteAttempt(call, route, client: client)
         var key = call.head.headers.idempotencyKey
+        var scope = ClaimScope(header: call.header(.idempotencyScope))
         switch call.attempt {
+        case .first(let id)? where id.isNamed && !writeIDs.takesNames:
+            throw Problem.invalidParameter("first", "an id that begins with w2 needs 0.8.0 on all nodes and gateways")
         case .first(let id)? where client.hybridTime <= id.window.start:
             // The id's time came from a gateway whose clock is ahead.
             return .task { [call, client] in
@@ -238,11 +241,13 @@ final class Pipeline: Sendable {
                     after: id.window.start.milliseconds, waitMsMax: client.configuration.clockDriftMaxMs)
                 return try await route.handler(call).response()
             }
-        case .retry(let id)?: key = id.text
+        case .retry(let id)?:
+            key = id.text
+            // A refusal must be stored before it is sent, or an earlier retry that is frozen could still act.
+            if id.isNamed { scope = .retried }
         default: break
         }
         guard let key, ![.ignored, .isKeptByNode].contains(route.idempotencyKey) else { return try route.handler(call) }
-        let scope = ClaimScope(header: call.header(.idempotencyScope))
         let answers = IdempotentAnswers(
             client: client, kind: route.idempotencyKey, scope: scope, deferred: draining.isSet ? nil : deferredAnswers)
         return .task { [call] in
@@ -306,7 +311,9 @@ final class Pipeline: Sendable {
 
     /// Adds the headers that every answer has, and each its own.
     func decorate(_ response: inout Response, _ request: RequestHeaders, _ record: RequestRecord) {
-        response.stamp = .init(date: date.now, requestID: record.id, trace: record.trace.context, time: writeIDs.time)
+        response.stamp = .init(
+            date: date.now, requestID: record.id, trace: record.trace.context, time: writeIDs.time,
+            offersNames: writeIDs.takesNames)
         if !crossOrigin.origins.isEmpty {
             response.headers.append(contentsOf: crossOrigin.headers(for: request.fields.value(of: .origin)))
         }

@@ -35,7 +35,8 @@ enum AttemptResult: Hashable, Sendable {
 
     init(_ result: Result<WriteAnswer, ClientError>) {
         switch result {
-        case .success(let answer): self = .written(version: answer.version, expiryMs: answer.expiryMs)
+        case .success(let answer):
+            self = answer.applied ? .written(version: answer.version, expiryMs: answer.expiryMs) : .unchanged
         case .failure(let error):
             let status = Problem(error).status
             self = status == .serviceUnavailable || status.kind == .clientError ? .unchanged : .unknown

@@ -47,6 +47,7 @@ package struct Response: Sendable {
         let trace: TraceContext
         /// See ``WriteIDOffer``.
         var time: HybridTime?
+        var offersNames = false
     }
 
     /// A response whose body is complete.

@@ -3,12 +3,14 @@ import StormoClient
 import Wire
 
 /// Names a write that can be retried although its first attempt claims nothing (docs/internals/clients.md). Its text is
-/// `w1.TIME.AGE.RANDOM`, with `.N` or `.N.I` for one call of a shared request.
+/// `w1.TIME.AGE.RANDOM`, with `.N` or `.N.I` for one call of a shared request. With `w2` it may also name a conditional write.
 struct WriteID: Sendable {
-    static let pattern = #"^w1\.[0-9a-f]{16}\.[0-9]{1,9}\.[0-9a-f]{32}(\.[0-9]{1,9}){0,2}$"#
+    static let pattern = #"^w[12]\.[0-9a-f]{16}\.[0-9]{1,9}\.[0-9a-f]{32}(\.[0-9]{1,9}){0,2}$"#
 
     let text: String
     let window: WriteWindow
+    /// Whether it begins with `w2`. Gateways before 0.8.0 cannot serve its retries.
+    let isNamed: Bool
     /// Nil for the id of a whole request.
     let rank: Int?
     /// The same for all calls of a request.
@@ -16,7 +18,8 @@ struct WriteID: Sendable {
 
     init?(_ text: String) {
         let parts = text.utf8.split(separator: UInt8(ascii: "."), maxSplits: 5, omittingEmptySubsequences: false)
-        guard parts.count >= 4, parts[0].elementsEqual("w1".utf8), parts[3].count == 32,
+        isNamed = parts[0].elementsEqual("w2".utf8)
+        guard parts.count >= 4, isNamed || parts[0].elementsEqual("w1".utf8), parts[3].count == 32,
             let time = Hex.number(Substring(parts[1])).map({ HybridTime($0) }), let ageMs = UInt32(Substring(parts[2]))
         else { return nil }
         rank = parts.count > 4 ? UInt32(Substring(parts[4])).map(Int.init) : nil
@@ -28,7 +31,7 @@ struct WriteID: Sendable {
         window = WriteWindow(after: max(time, HybridTime(milliseconds: time.milliseconds + passedMs)))
     }
 
-    /// Depends on the user, so that one who learns another's id cannot find or block that publish.
+    /// Depends on the user, so that one who learns another's id cannot find or block that publish. It also names a conditional write or a lock.
     func producerID(of identity: Identity) -> UInt64 { max(1, XXH64.hash(Array(identity.name.utf8), seed: digest)) }
 }
 
@@ -58,7 +61,8 @@ indirect enum WriteAttempt: Sendable {
         }
         switch (call.query["first"], call.query["retry"], call.head.headers.idempotencyKey) {
         case (nil, nil, let key):
-            guard route.takesRetry, let key, WriteID(key) != nil else { return nil }
+            guard route.takesRetry, let key, let id = WriteID(key), id.isNamed || route.operation?.needsNamedID != true
+            else { return nil }
             self = .retry(try Self.id(key, in: "Idempotency-Key", client))
         case (let text?, nil, nil): self = .first(try Self.id(text, in: "first", client))
         case (nil, let text?, nil): self = .retry(try Self.id(text, in: "retry", client))
@@ -70,7 +74,7 @@ indirect enum WriteAttempt: Sendable {
         guard let id = WriteID(text) else {
             throw .invalidParameter(parameter, "expected a write id, w1.TIME.AGE.RANDOM, found \"\(text.prefix(80))\"")
         }
-        // Nodes collect the tombstones that would show a later deletion.
+        // The claim of a retry ends after this time.
         guard
             id.window.start.milliseconds.distance(to: client.hybridTime.milliseconds).magnitude
                 < IdempotencyClaim.lifetimeMs
@@ -83,7 +87,8 @@ indirect enum WriteAttempt: Sendable {
 
 extension Problem {
     static let notPlainWrite = invalidParameter(
-        "Idempotency-Key", "a write with a condition, a consistency or a delay needs an ordinary key, not a write id")
+        "Idempotency-Key", "a write with a condition, a consistency or a delay needs an ordinary key, not this write id"
+    )
 }
 
 extension Operation.Parameter {

@@ -184,7 +184,7 @@ struct KeyBatchRoutes {
 
     private func store(_ writes: [Write], _ call: Call) throws -> Reply {
         let trace = call.record.trace.context
-        guard call.attempt == nil || !writes.contains(where: \.change.isConditional) else {
+        guard call.attempt?.id.isNamed != false || !writes.contains(where: \.change.isConditional) else {
             throw Problem.notPlainWrite
         }
         let (attempts, window) = (services.firstAttempts, call.attempt?.id.window)
@@ -198,8 +198,13 @@ struct KeyBatchRoutes {
         return .callback { [client = services.client, waits = services.context.keyWaits] respond in
             let number = call.attempt.flatMap { attempts.begin($0.id, of: call.identity, entries) }
             let permit = WritePermit.current
+            let name = call.attempt.flatMap { $0.id.isNamed ? $0.id.producerID(of: call.identity) : nil }
             KeyFanOut<WriteAnswer>.run(count: writes.count, inFlightMax: Self.writesInFlightMax) { index, done in
                 let (key, change) = writes[index]
+                if let name, change.isConditional {
+                    return NamedWrites(by: client, named: name, within: window).write(
+                        key, change, trace: trace, completion: done)
+                }
                 client.write(
                     key, change, consistency: .quorum, trace: trace, within: window, permit: permit, completion: done)
             } completion: {

@@ -260,8 +260,18 @@ struct KeyRoutes {
     }
 
     private func store(_ write: Write, _ call: Call) throws -> Reply {
+        if write.condition != .none, let named = try NamedAttempt(call, services) {
+            return .task {
+                write.answer(
+                    try await named.run(write.change, of: write.key) { keys in
+                        try await write.condition.apply(to: write.key, services.context) { wanted throws(ClientError) in
+                            try await keys.compareAndSet(write.key, write.value, if: wanted, ttlMs: write.ttlMs)
+                        }
+                    })
+            }
+        }
         if let attempt = call.attempt {
-            guard write.condition == .none, write.consistency == .quorum else { throw Problem.notPlainWrite }
+            guard write.consistency == .quorum else { throw Problem.notPlainWrite }
             return .task { write.answer(try await retry(write.change, of: write.key, attempt, call)) }
         }
         guard write.condition == .none, !call.isResumed else {
@@ -299,8 +309,15 @@ struct KeyRoutes {
         let key = try KeyName.key(call.parameter("key"), field: "key")
         try await services.computedKeys.requireStored(key)
         let condition = try WriteCondition(call)
+        if condition != .none, let named = try NamedAttempt(call, services) {
+            _ = try await named.run(.delete(condition: .none), of: key) { keys in
+                try await condition.apply(to: key, services.context) { wanted throws(ClientError) in
+                    try await keys.write(key, .delete(condition: wanted))
+                }
+            }
+            return Response(status: .noContent)
+        }
         if let attempt = call.attempt {
-            guard condition == .none else { throw Problem.notPlainWrite }
             _ = try await retry(.delete(condition: .none), of: key, attempt, call)
             return Response(status: .noContent)
         }
@@ -328,11 +345,15 @@ struct KeyRoutes {
     private func earlierWrite(of call: Call, to key: Key, recognisedBy effect: Cell.Content?) async throws
         -> WriteAnswer?
     {
-        guard let resumption = call.resumption, let cell = try await services.client.cell(of: key, consistency: .serial)
-        else { return nil }
-        switch resumption.verdict(on: cell.version, holdsEffect: cell.content == effect) {
-        case .unchanged: return nil
-        case .done: return WriteAnswer(applied: true, version: cell.version, expiryMs: cell.expiryMs, current: nil)
+        guard let resumption = call.resumption else { return nil }
+        let forgottenMs = try await services.client.forgottenMs(ofWritesSince: resumption.since.time, of: key)
+        let cell = try await services.client.cell(of: key, consistency: .serial)
+        switch resumption.verdict(on: cell?.version, holdsEffect: cell?.content == effect) {
+        case .unchanged:
+            // The key may have been written, deleted and forgotten.
+            guard cell != nil || services.client.clusterTimeMs < forgottenMs else { throw Problem.unfinished }
+            return nil
+        case .done: return WriteAnswer(applied: true, version: cell?.version, expiryMs: cell?.expiryMs, current: nil)
         case .unknown: throw Problem.unfinished
         }
     }
@@ -353,16 +374,29 @@ struct KeyRoutes {
         try await services.computedKeys.requireStored(key)
         try Self.checkSize(of: value)
         try services.computedKeys.check(value, for: key)
-        _ = try await earlierWrite(of: call, to: key, recognisedBy: nil)
-        let comparison = ValueComparison(
-            client: services.client, attemptsMax: services.configuration.limits.casAttemptsMax)
-        switch try await comparison.set(key, to: value, if: expected, ttlMs: ttlMs) {
-        case .applied(let answer):
-            return Response(version: answer.version) {
-                $0.member("ok", true)
-                $0.member("version", answer.version?.description)
-                if let expiry = answer.expiryMs { $0.member("expires_at", Timestamp.rfc3339(milliseconds: expiry)) }
+        let answer: WriteAnswer
+        if let named = try NamedAttempt(call, services) {
+            answer = try await named.run(.put(value: value, ttlMs: ttlMs, condition: .none), of: key) {
+                try await set(key, to: value, if: expected, ttlMs: ttlMs, in: $0)
             }
+        } else {
+            _ = try await earlierWrite(of: call, to: key, recognisedBy: nil)
+            answer = try await set(key, to: value, if: expected, ttlMs: ttlMs, in: services.client)
+        }
+        return Response(version: answer.version) {
+            $0.member("ok", true)
+            $0.member("version", answer.version?.description)
+            if let expiry = answer.expiryMs { $0.member("expires_at", Timestamp.rfc3339(milliseconds: expiry)) }
+        }
+    }
+
+    /// Throws 409 if the key has another value.
+    private func set(_ key: Key, to value: [UInt8], if expected: ExpectedValue, ttlMs: UInt64?, in keys: some KeyStore)
+        async throws -> WriteAnswer
+    {
+        let comparison = ValueComparison(client: keys, attemptsMax: services.configuration.limits.casAttemptsMax)
+        switch try await comparison.set(key, to: value, if: expected, ttlMs: ttlMs) {
+        case .applied(let answer): return answer
         case .different(let current):
             var problem = Problem.conflict("comparison_failed", "the value is not the one that was expected")
             problem.members = { writer in

@@ -38,12 +38,25 @@ struct LockRoutes {
             throw Problem.forbidden("\(name) is the lock under which gateways write the audit topic")
         }
         let sinceMs = body.given("place").map { UInt64($0.whole) } ?? client.timeOfDayMs
+        let attempt = call.attempt
+        guard attempt?.id.isNamed != false else { throw Problem.notPlainWrite }
+        let request = attempt?.id.producerID(of: call.identity) ?? call.idempotencyNumber
+        let isFirst = if case .first? = attempt { true } else { false }
         let acquire: @Sendable () async throws -> LockOutcome = {
-            try await client.acquire(
-                name, owner: owner, ttlMs: ttlMs, waitMs: UInt64(waitMs), request: call.idempotencyNumber,
-                isResumed: call.isResumed, sinceMs: sinceMs)
+            switch attempt {
+            case .first(let id)?:
+                return try await client.acquire(
+                    name, owner: owner, ttlMs: ttlMs, request: id.producerID(of: call.identity), within: id.window,
+                    yieldsToWaiters: waitMs > 0)
+            case .recall?: throw Problem.resultNotRemembered
+            case .retry(let id)?: try await client.settleLock(name, after: id.window)
+            case nil: break
+            }
+            return try await client.acquire(
+                name, owner: owner, ttlMs: ttlMs, waitMs: UInt64(waitMs), request: request,
+                isResumed: call.isResumed || attempt != nil, sinceMs: sinceMs)
         }
-        let visit = waitMs > 0 ? services.context.attendance.begin(call, at: [.lock(name)], as: owner) : nil
+        let visit = waitMs > 0 && !isFirst ? services.context.attendance.begin(call, at: [.lock(name)], as: owner) : nil
         defer { visit?.end() }
         let wait = LongWait()
         let outcome: LockOutcome
@@ -57,9 +70,10 @@ struct LockRoutes {
             held.statedReach = .request
             throw held
         case .acquired(let lock, let waitedMs):
-            // The packages send this scope, and state the length in every renewal.
+            // The packages send a write id or this scope, and state the length in every renewal.
             let mayDefer =
-                ClaimScope(header: call.header(.idempotencyScope)) == .retries && !services.context.isDraining
+                (isFirst || ClaimScope(header: call.header(.idempotencyScope)) == .retries)
+                && !services.context.isDraining
             if !(mayDefer && terms.recordLater(ttlMs, of: name, token: lock.token)) {
                 // The client holds the lock even if this fails, and the response to a renewal states the length that it got.
                 try? await terms.record(ttlMs, of: name, token: lock.token, replacing: nil)

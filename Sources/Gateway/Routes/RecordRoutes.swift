@@ -40,7 +40,13 @@ struct RecordRoutes {
         }
         // An id replaces the waiting record that has it, which may be another client's.
         if delayed.values.contains(where: { $0.id != nil }) { try call.identity.require(.write, .topic, topic) }
-        guard delayed.isEmpty || call.attempt == nil else { throw Problem.notPlainWrite }
+        if let attempt = call.attempt, let record = delayed.values.first {
+            let (id, isAlone) = (attempt.id, records.count == 1)
+            guard id.isNamed, isAlone,
+                let named = NamedDelay(record, in: topic, named: id.producerID(of: call.identity), within: id.window)
+            else { throw Problem.notPlainWrite }
+            return try await store(named, attempt)
+        }
         guard delayed.isEmpty else { return try await publish(records, delaying: delayed, to: topic, call) }
         let outcome = try await append(records, to: topic, call)
         if let error = outcome.error { throw Self.problem(error, outcome) }
@@ -92,6 +98,19 @@ struct RecordRoutes {
     private static func entries(_ records: [Record], in topic: String) -> [AttemptEntry] {
         let topicHash = XXH64.hash(Array(topic.utf8))
         return records.map { AttemptEntry($0, topicHash: topicHash) }
+    }
+
+    private func store(_ record: NamedDelay, _ attempt: WriteAttempt) async throws -> Response {
+        let scheduled =
+            switch attempt {
+            case .first: try await record.store(by: services.client)
+            case .retry: try await record.retry(by: services.client)
+            case .recall: throw Problem.resultNotRemembered
+            }
+        return .object(capacity: 112) {
+            $0.name("offsets")
+            $0.array { $0.object { $0.idAndTime(of: scheduled) } }
+        }
     }
 
     /// Stores the delayed records first, so that their refusal leaves nothing behind.

@@ -25,7 +25,8 @@ struct TransactionRoutes {
         let memory = transaction.reads.isEmpty ? nil : try await services.context.memory.reservePage(for: call)
         defer { memory?.release() }
         let result = try await services.client.transact(
-            transaction, idempotencyKey: key, scope: IdempotentAnswers.scope(of: call.identity))
+            transaction, idempotencyKey: key, scope: IdempotentAnswers.scope(of: call.identity),
+            waitsForRecords: !Self.prefersEarlyResponse(call))
         let headers: HTTPFields = result.isReplayed ? [.idempotencyReplayed: "true"] : [:]
         guard result.isCommitted else {
             var refusal = TransactionDocument.refusal(result, of: transaction)
@@ -36,6 +37,13 @@ struct TransactionRoutes {
         return .object(status: result.isPending ? .accepted : .ok, headers: headers) {
             TransactionDocument.writeMembers(of: result, for: transaction, to: &$0)
         }
+    }
+
+    /// Whether the header `Prefer` has `respond-async` (RFC 7240).
+    private static func prefersEarlyResponse(_ call: Call) -> Bool {
+        call.header(.prefer)?.split(separator: ",").contains { preference in
+            String(preference.prefix { $0 != ";" }).trimmingSpaces.lowercased() == "respond-async"
+        } ?? false
     }
 
     /// Applies the rules of each entry's own route. This comes before a replay, so a withdrawn grant also hides stored outcomes.

@@ -10,21 +10,23 @@ import Wire
 @Suite(.serialized, .timeLimit(.minutes(3))) struct WriteIDTests {
     private static let put = #"{"writes":[{"key":"a","value":1}]}"#
 
-    private func newID(_ gateway: RealGateway) async throws -> String {
+    private func newID(_ gateway: RealGateway, kind: String = "w1") async throws -> String {
         func time() async -> Substring? {
             try? await gateway.call("GET /health").headers.firstMatch(of: /stormo-time: (\w{16})/)?.1
         }
-        await eventually("the gateway offers write ids") { await time() != nil }
-        return "w1.\(try #require(await time())).0.\(Hex.fixed(.random(in: 0 ... .max)))\(Hex.fixed(0))"
+        try await eventually("the gateway offers write ids") {
+            try await gateway.call("GET /health").headers.contains("stormo-write-ids: w2")
+        }
+        return "\(kind).\(try #require(await time())).0.\(Hex.fixed(.random(in: 0 ... .max)))\(Hex.fixed(0))"
     }
 
     /// Takes another id if a slow machine misses the window.
-    private func first(_ path: String, _ body: String, _ gateway: RealGateway) async throws -> (
+    private func first(_ path: String, _ body: String, _ gateway: RealGateway, kind: String = "w1") async throws -> (
         id: String, text: String
     ) {
         while true {
             try Task.checkCancellation()
-            let id = try await newID(gateway)
+            let id = try await newID(gateway, kind: kind)
             let response = try await gateway.call("POST \(path)?first=\(id)", body)
             if response.text.contains(#""status":503"#) { continue }
             try #require(response.status == "200", "\(response.text)")
@@ -66,6 +68,41 @@ import Wire
             #expect(try await storedResponses() == 0)
             try await gateway.withSecondGateway { second, _ in try await retry(at: second) }
             #expect(try await storedResponses() == 3)
+        }
+    }
+
+    @Test func `another gateway recognises a named write, a lock and a delayed record`() async throws {
+        try await withTopic { gateway in
+            let calls = [
+                ("/kv/cas", #"{"key":"c","old":null,"new":1}"#, "version"),
+                ("/lock/acquire", #"{"name":"l","owner":"o","ttl_sec":60}"#, "token"),
+                ("/topics/t/records", #"{"records":[{"value":1,"delay_sec":600}]}"#, "id"),
+            ]
+            var firsts: [(id: String, text: String)] = []
+            for (path, body, _) in calls { firsts.append(try await first(path, body, gateway, kind: "w2")) }
+            let put = try await first(
+                "/kv/batch/write", #"{"writes":[{"key":"a","value":1,"if_absent":true}]}"#, gateway, kind: "w2")
+            try await gateway.withSecondGateway { second, _ in
+                for ((path, body, member), first) in zip(calls, firsts) {
+                    let again = try await second.call("POST \(path)?retry=\(first.id)", body)
+                    #expect(first.text.contains(try #require(again.word(member), "\(again.text)")))
+                }
+                let again = try await second.call(
+                    "PUT /kv/a?retry=\(put.id).0", #"{"value":1}"#, headers: ["If-None-Match: *"])
+                #expect(put.text.contains(try #require(again.word("version"), "\(again.text)")))
+            }
+            #expect(try await gateway.client.scheduledRecords("t").records.count == 1)
+        }
+    }
+
+    @Test func `the refusal of a named retry is final`() async throws {
+        try await RealGateway.with { gateway in
+            _ = try await gateway.call("PUT /kv/a", #"{"value":0}"#)
+            let retry = "PUT /kv/a?retry=\(try await newID(gateway, kind: "w2")).0"
+            for _ in 0..<2 {
+                #expect(try await gateway.call(retry, #"{"value":1}"#, headers: ["If-None-Match: *"]).status == "412")
+                _ = try await gateway.call("DELETE /kv/a")
+            }
         }
     }
 

@@ -75,6 +75,7 @@ def script_suites(program, earlier_program):
     upgrade_obstacle = None if earlier_program else "an earlier version is needed"
     outages = "two-of-ten-killed or half-connected"
     both = "test_browser or test_examples or test_scenarios or test_workers"
+    separate = "test_worker_model or test_sharing or test_named_ids or test_interruptions or test_sweep"
     proxies = "test_proxies or test_live_page"
     # Each worker meets one kind of queue.
     sample = "[sync-owning] or [asyncio-ordered] or [node-owning_ordered] or [command-shared]"
@@ -86,8 +87,9 @@ def script_suites(program, earlier_program):
             for queue in ("shared", "owning", "ordered", "owning_ordered")
         ),
         tests_in("PythonClient/sharing", "PythonClient", "test_sharing"),
+        tests_in("PythonClient/named-ids", "PythonClient", "test_named_ids"),
         tests_in("PythonClient/interruptions", "PythonClient/test_interruptions.py"),
-        tests_in("PythonClient/rest", "PythonClient", f"not ({both} or test_worker_model or test_sharing or test_interruptions or test_sweep)"),
+        tests_in("PythonClient/rest", "PythonClient", f"not ({both} or {separate})"),
         tests_in("RetrySweep/sample", "PythonClient/test_sweep.py", "not test_whole_sweep"),
         *(tests_in(f"RetrySweep/whole/{part}", "PythonClient/test_sweep.py", f"test_whole_sweep[{part}]", 1200) for part in range(8)),
         tests_in("Guard", "Guard"),

@@ -3,7 +3,7 @@ import Testing
 @Suite struct UpgradeTableTests {
     private static let releases: [Substring: String] = [
         "secondRelease": "0.2.0", "transactions": "0.3.0", "fourthRelease": "0.4.0", "fifthRelease": "0.5.0",
-        "sixthRelease": "0.6.0",
+        "sixthRelease": "0.6.0", "eighthRelease": "0.8.0",
     ]
 
     @Test func `the page on upgrades lists each stored format with its release`() throws {

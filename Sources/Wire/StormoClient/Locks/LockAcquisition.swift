@@ -33,6 +33,26 @@ extension StormoClient {
         return try await acquisition.run(isResumed: isResumed, sinceMs: sinceMs)
     }
 
+    /// The first attempt of a request with a write id: one write within the window, and no wait.
+    ///
+    /// Throws `refused(.boundPassed)` without a write if the request has to queue, or a retry could not recognise its lease.
+    /// - Parameter yieldsToWaiters: whether the request would wait, and so must not overtake this client's waiters.
+    package func acquire(
+        _ name: String, owner: String, ttlMs: UInt64, request: UInt64, within window: WriteWindow, yieldsToWaiters: Bool
+    ) async throws -> LockOutcome {
+        guard LockHolder(owner: owner, request: request).text != owner, !yieldsToWaiters || waiters(forLock: name) == 0
+        else { throw ClientError.refused(.boundPassed, "the lock was not tried: ask with an Idempotency-Key") }
+        var acquisition = LockAcquisition(
+            client: self, name: name, owner: owner, ttlMs: ttlMs, waitMs: 0, request: request)
+        acquisition.window = window
+        return try await acquisition.run(isResumed: false, sinceMs: .max)
+    }
+
+    /// Returns when such a first attempt has either acquired the lock, or never will.
+    package func settleLock(_ name: String, after window: WriteWindow) async throws(ClientError) {
+        try await settle(Self.lockKey(name), after: window)
+    }
+
     /// Releases a lock whose token nobody will use, unless another attempt at the same request has taken it over. A takeover renews
     /// the lease, which changes the key's version. If this fails, the lease ends by itself.
     package func abandon(_ name: String, token: Ballot) async {
@@ -85,6 +105,8 @@ private struct LockAcquisition: Sendable {
     /// Whether other processes may acquire the lock under the same holder text.
     private let isShared: Bool
     private let startMs = SystemClock.monotonicMs
+    /// Confines the write of a first attempt with a write id.
+    var window: WriteWindow?
 
     init(client: StormoClient, name: String, owner: String, ttlMs: UInt64, waitMs: UInt64, request: UInt64?) {
         self.client = client
@@ -175,6 +197,14 @@ private struct LockAcquisition: Sendable {
     }
 
     private func write(_ offer: LockQueues.Offer?) async throws(ClientError) -> WriteAnswer {
+        if let window {
+            return try await withUnsafeContinuation { next in
+                client.write(
+                    key, .acquire(owner: holder.text, ttlMs: ttlMs), consistency: .serial, trace: Tracing.current,
+                    within: window
+                ) { next.resume(returning: $0) }
+            }.get()
+        }
         guard let offer else { return try await client.acquire(name, owner: holder.text, ttlMs: ttlMs) }
         do throws(ClientError) {
             // Nodes see only a put, and would not check the limits of a lease.

@@ -1,5 +1,7 @@
 import NIOCore
+import Synchronization
 package import Wire
+import WireTransport
 
 /// Writes that another process can retry although their first attempt stores nothing but its data
 /// (docs/internals/clients.md).
@@ -7,8 +9,7 @@ extension StormoClient {
     /// A time after the versions of all writes that this client has seen.
     package var hybridTime: HybridTime { router.engine.clock.now() }
 
-    /// Finds out what became of a plain overwrite that was confined to `window`, and makes it if it is missing. The window must
-    /// be younger than the tombstones that nodes have collected.
+    /// Finds out what became of a plain overwrite that was confined to `window`, and makes it if it is missing.
     /// - Parameter begunBy: a time of the cluster at which the first attempt had been requested.
     package func retry(
         _ change: RegisterChange, of key: Key, after window: WriteWindow, begunBy: HybridTime
@@ -23,14 +24,54 @@ extension StormoClient {
         else {
             throw .refused(.invalid, "a write with a condition cannot be retried by its write id")
         }
+        let forgottenMs = try await forgottenMs(ofWritesSince: window.start, of: key)
         try await waitUntilSettled(window)
         let permit = WritePermit.current
         return try await withCheckedContinuation {
             (next: CheckedContinuation<Result<WriteAnswer, ClientError>, Never>) in
             engine.eventLoop.execute {
-                LostWriteSearch.settle(write, message, permit: permit, engine) { next.resume(returning: $0) }
+                LostWriteSearch.settle(write, message, forgottenMs: forgottenMs, permit: permit, engine) {
+                    next.resume(returning: $0)
+                }
             }
         }.get()
+    }
+
+    /// The millisecond of the cluster's time from which nodes may have collected a tombstone that followed a write.
+    package func forgottenMs(ofWritesSince time: HybridTime, of key: Key) async throws(ClientError) -> UInt64 {
+        let nowMs = SystemClock.monotonicMs
+        var grace = router.grace.withLock { $0 }
+        if grace.map({ nowMs > $0.askedMs + ClientLimits.graceAgeMsMax }) ?? true {
+            // A tombstone goes only when it is old enough for every replica, so the word of one suffices.
+            guard case .stats(let statistics) = try await router.send(.statsRequest, to: .key(key), safety: .repeatable)
+            else { throw Router.unexpectedAnswer }
+            grace = (statistics[.graceMs] ?? ClientLimits.assumedGraceMs, nowMs)
+            router.grace.withLock { [grace] in $0 = grace }
+        }
+        let graceMs = grace?.ms ?? 0
+        return time.milliseconds + graceMs - min(graceMs, configuration.clockDriftMaxMs)
+    }
+
+    /// Finds out what became of the named writes of a call whose first attempt was confined to `window`. No other attempt may be under way.
+    package func verdict(onWritesNamed name: UInt64, of key: Key, after window: WriteWindow) async throws(ClientError)
+        -> LostChange.Verdict
+    {
+        let forgottenMs = try await forgottenMs(ofWritesSince: window.start, of: key)
+        let cell = try await settle(key, after: window)
+        return LostChange(named: NamedWrite.name(ofCall: name, for: key), of: key, within: window).verdict(
+            cell, mayBeForgotten: router.nowMs >= forgottenMs)
+    }
+
+    /// Waits out a window and commits the key's state, so that no bounded write of the window can take effect later.
+    @discardableResult
+    func settle(_ key: Key, after window: WriteWindow) async throws(ClientError) -> Cell? {
+        try await waitUntilSettled(window)
+        let read = Message.readRequest(ReadRequest(key: key, consistency: .serial))
+        guard
+            case .readAnswer(let answer) = try await router.engine.send(
+                read, to: .key(key), safety: .repeatable, isBounded: true)
+        else { throw Router.unexpectedAnswer }
+        return answer.cell
     }
 
     /// Waits until a serial read settles every bounded write of the window.

@@ -103,7 +103,7 @@ extension Message {
     /// Whether this request changes what the cluster stores.
     var isChange: Bool {
         switch self {
-        case .writeRequest, .produce, .createTopic, .alterTopic, .deleteTopic, .deleteIncarnation: true
+        case .writeRequest, .namedWrite, .produce, .createTopic, .alterTopic, .deleteTopic, .deleteIncarnation: true
         case .transact(let request): request.hasEffects
         default: false
         }

@@ -42,6 +42,8 @@ final class LostWriteSearch: @unchecked Sendable {
     private let error: ClientError
     /// Until then a read without a verdict is repeated: a later overwrite by another client may give one.
     private let until: NIODeadline
+    /// From this millisecond of the cluster's time, nodes may have collected a tombstone that followed the write.
+    private var forgottenMs = UInt64.max
 
     private init(
         _ subject: Subject, of operation: Operation, _ error: ClientError, until: NIODeadline, _ engine: RouterEngine
@@ -54,7 +56,7 @@ final class LostWriteSearch: @unchecked Sendable {
 
     /// Whether the present task's write needs a bound on its version, so that it can be looked for.
     static func covers(_ message: Message) -> Bool {
-        guard case .writeRequest(let request) = message else { return false }
+        guard case .writeRequest(let request) = message else { return message.type == .namedWrite }
         guard request.change.isConditional else { return request.consistency == .quorum }
         return request.key.isSystem || StormoClient.findsLostChanges
     }
@@ -82,7 +84,7 @@ final class LostWriteSearch: @unchecked Sendable {
 
     /// Looks for a write that another process lost, and that can get no further version.
     static func settle(
-        _ write: LostWrite, _ message: Message, permit: WritePermit?, _ engine: RouterEngine,
+        _ write: LostWrite, _ message: Message, forgottenMs: UInt64, permit: WritePermit?, _ engine: RouterEngine,
         completion: @escaping @Sendable (Result<WriteAnswer, ClientError>) -> Void
     ) {
         let timeoutMs = engine.configuration.operationTimeoutMs
@@ -90,8 +92,10 @@ final class LostWriteSearch: @unchecked Sendable {
             message: message, route: .key(write.key), safety: .once, timeoutMs: timeoutMs, attemptMs: timeoutMs,
             permit: permit, completion: .write(completion))
         let error = ClientError.outcomeUnknown(
-            "\(write.key) has changed since the first attempt, or its replicas do not respond")
-        LostWriteSearch(.overwrite(write), of: operation, error, until: operation.deadline, engine).read()
+            "\(write.key) has changed since the first attempt, its replicas do not respond, or node.grace has passed")
+        let search = LostWriteSearch(.overwrite(write), of: operation, error, until: operation.deadline, engine)
+        search.forgottenMs = forgottenMs
+        search.read()
     }
 
     // MARK: Reading
@@ -127,9 +131,10 @@ final class LostWriteSearch: @unchecked Sendable {
         guard isWanted, case .success(let cell) = result else { return giveUp() }
         switch subject {
         case .overwrite(let write):
-            let verdict = write.verdict(cell)
+            let mayBeForgotten = engine.clock.now().milliseconds >= forgottenMs
+            let verdict = write.verdict(cell, mayBeForgotten: mayBeForgotten)
             guard verdict != .unknown else {
-                return .now() < until ? after(ms: ClientLimits.lostWriteRereadMs, read) : giveUp()
+                return .now() < until && !mayBeForgotten ? after(ms: ClientLimits.lostWriteRereadMs, read) : giveUp()
             }
             if let next = operation.successor() { follow(verdict, write, found: cell, repeats: 0, for: next) }
         case .change(let change):

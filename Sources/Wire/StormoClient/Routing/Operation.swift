@@ -77,6 +77,8 @@ final class Operation: @unchecked Sendable {
     var mayBeBounded: Bool
     /// Whether the last attempt bounded the write's version.
     var isBounded = false
+    /// Whether it is a transaction whose response need not wait for its records.
+    var declinesWait = false
     /// The stamps with which it may be sent; nil for any.
     let window: WriteWindow?
     /// Nil for a read, and for a change that is not confined.
@@ -106,7 +108,8 @@ final class Operation: @unchecked Sendable {
         self.route = route
         self.safety = safety
         let start = NIODeadline.now()
-        if case .writeRequest(let request) = message, case .put(let value, _, _) = request.change,
+        let write = message.keyWrite
+        if let request = write, case .put(let value, _, _) = request.change,
             value.count > ClientLimits.smallValueBytesMax
         {
             largeBytes = value.count
@@ -115,7 +118,7 @@ final class Operation: @unchecked Sendable {
             largeBytes = 0
         }
         mayBeBounded = safety == .once && LostWriteSearch.covers(message)
-        isBounded = window != nil && message.type == .writeRequest
+        isBounded = window != nil && write != nil
         deadline = start + .milliseconds(Int64(timeoutMs))
         self.timeoutMs = Int64(timeoutMs)
         self.attemptMs = Int64(attemptMs)
@@ -182,6 +185,11 @@ final class Operation: @unchecked Sendable {
         let hasBound =
             window == nil ? configuration.findsLostWrites && mayBeBounded && link.takesBoundedWrites : isBounded
         return hasBound || message.type == .produce ? FrameHeader.versionBoundMs : configuration.writeLifetimeMs
+    }
+
+    /// Whether its frame has the flag `bounded` on a connection with these features.
+    func hasBoundFlag(on features: ProtocolFeatures) -> Bool {
+        isBounded && (isOnce || features.contains(.sixthRelease)) || declinesWait && features.contains(.eighthRelease)
     }
 
     /// Gives it its whole time again, after a wait that was not for a node.

@@ -6,6 +6,7 @@ enum RequestCheck {
     static func check(_ message: Message) throws(ClientError) {
         switch message {
         case .readRequest(let request): try key(request.key)
+        case .namedWrite: if let request = message.keyWrite { try check(.writeRequest(request)) }
         case .writeRequest(let request):
             try key(request.key)
             switch request.change {

@@ -14,6 +14,8 @@ final class Router: Sendable {
     let scheduledCounts = ScheduledCounts()
     let busyKeys = Mutex(BusyKeys())
     let permits = FormatPermits()
+    /// `node.grace` as a node has reported it, and when, by the monotonic clock.
+    let grace = Mutex<(ms: UInt64, askedMs: UInt64)?>(nil)
     let executor: LoopExecutor
     let publisher: Publisher
     let fetcher: Fetcher
@@ -144,9 +146,10 @@ extension RouterEngine {
     /// Sends a request and gives its answer, never an `error` message. `waitMs` is what the request asks the node to
     /// wait; `timeoutMs` is the operation's time without it, that of the configuration when nil. A repeatable request
     /// whose task is cancelled ends with `closed`; one that is not goes on, since its outcome would be unknown.
+    /// - Parameter isBounded: sets that flag on a serial read or a transaction.
     func send(
         _ message: Message, to route: Route, safety: Safety, timeoutMs: UInt64? = nil, waitMs: UInt64 = 0,
-        within window: WriteWindow? = nil
+        within window: WriteWindow? = nil, isBounded: Bool = false
     ) async throws(ClientError) -> Message {
         try RequestCheck.check(message)
         let timeoutMs = timeoutMs ?? configuration.operationTimeoutMs
@@ -155,9 +158,15 @@ extension RouterEngine {
         let traced = waitMs == 0 ? TracedOperation(spans, place: configuration.name) : nil
         let permit = message.isChange ? WritePermit.current : nil
         let make = { (continuation: CheckedContinuation<Result<Message, ClientError>, Never>) in
-            Operation(
+            let operation = Operation(
                 message: message, route: route, safety: safety, timeoutMs: timeoutMs + waitMs, attemptMs: attemptMs,
                 traced: traced, window: window, permit: permit, completion: .caller(continuation))
+            if isBounded, message.type == .transact {
+                operation.declinesWait = true
+            } else if isBounded {
+                operation.isBounded = true
+            }
+            return operation
         }
         // Only long polls are worth a handler for cancellation; everything else ends soon by itself.
         guard waitMs > 0 else {

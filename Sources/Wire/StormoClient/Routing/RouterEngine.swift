@@ -197,7 +197,7 @@ final class RouterEngine: @unchecked Sendable {
         let message = target.map { .forward(Forward(operation.message, to: $0.id)) } ?? operation.message
         connection.send(
             message, requestID: id, answer: false, trace: operation.traced?.context,
-            isBounded: operation.isBounded && (operation.isOnce || connection.features.contains(.sixthRelease)),
+            isBounded: operation.hasBoundFlag(on: connection.features),
             stamp: (time, epoch))
         if !exchange(&connection.awaitsFlush, with: true) { unflushed.append(connection) }
     }

@@ -25,8 +25,9 @@ extension StormoClient {
     }
 
     /// The same with errors that name their entry. Idempotency keys of different scopes never meet; a scope has no slash.
+    /// - Parameter waitsForRecords: false lets the result come right after the commit, as pending, unless there are acknowledgements.
     package func transact(
-        _ transaction: Transaction, idempotencyKey: String?, scope: String
+        _ transaction: Transaction, idempotencyKey: String?, scope: String, waitsForRecords: Bool = true
     ) async throws(TransactionError) -> TransactionResult {
         try transaction.validate()
         var request = Transact(
@@ -43,7 +44,9 @@ extension StormoClient {
         }
         let delayed = DelayedWrites(of: transaction, idempotency: request.idempotency)
         let outcome: Transacted
-        do throws(TransactionError) { outcome = try await resolveAndSend(request, of: transaction, delayed) } catch {
+        do throws(TransactionError) {
+            outcome = try await resolveAndSend(request, of: transaction, delayed, waitsForRecords: waitsForRecords)
+        } catch {
             if case .cluster = error { throw error }
             guard let stored = try await storedOutcome(request.idempotency) else { throw error }
             outcome = stored
@@ -74,7 +77,9 @@ extension StormoClient {
     }
 
     /// Completes the request with the registers of its queues and the partitions of its records.
-    private func resolveAndSend(_ request: Transact, of transaction: Transaction, _ delayed: DelayedWrites)
+    private func resolveAndSend(
+        _ request: Transact, of transaction: Transaction, _ delayed: DelayedWrites, waitsForRecords: Bool
+    )
         async throws(TransactionError)
         -> Transacted
     {
@@ -95,7 +100,9 @@ extension StormoClient {
             if !transaction.records.isEmpty {
                 request.batches = try await batches(of: transaction, mayUseCache: mayUseCache)
             }
-            do throws(ClientError) { return try await send(request, inTurnOf: transaction.acks.first) } catch {
+            do throws(ClientError) {
+                return try await send(request, inTurnOf: transaction.acks.first, waitsForRecords: waitsForRecords)
+            } catch {
                 // A cached topic was deleted, and may have been created again.
                 guard case .refused(.unknownTopic, _) = error, mayUseCache else { throw .cluster(error) }
                 mayUseCache = false
@@ -104,13 +111,15 @@ extension StormoClient {
     }
 
     /// Sends a request, and again while its outcome is unknown and a repetition is safe.
-    func send(_ request: Transact, inTurnOf ack: Transaction.Ack?) async throws(ClientError) -> Transacted {
+    func send(_ request: Transact, inTurnOf ack: Transaction.Ack?, waitsForRecords: Bool = true)
+        async throws(ClientError) -> Transacted
+    {
         var pause = RetryPause(deadline: .now() + .milliseconds(Int64(configuration.publishTimeoutMs)))
         var doubt: ClientError?
         while true {
             do throws(ClientError) {
                 guard let ack, let engine = router.queues.engine(of: ack.queue) else {
-                    return try await sendOnce(request)
+                    return try await sendOnce(request, waitsForRecords: waitsForRecords)
                 }
                 return try await engine.transact(request, in: ack.receipt.partition)
             } catch {
@@ -130,12 +139,12 @@ extension StormoClient {
         }
     }
 
-    func sendOnce(_ request: Transact) async throws(ClientError) -> Transacted {
+    func sendOnce(_ request: Transact, waitsForRecords: Bool = true) async throws(ClientError) -> Transacted {
         let key = router.busyKeys.withLock { $0.routingKey(of: request) }
         // As `repeatable`, a node that waits for a held key would be taken for hung, and a second one be asked.
         let response = try await router.engine.send(
             .transact(request), to: key.map(Route.key) ?? .anyNode, safety: .once,
-            timeoutMs: configuration.operationTimeoutMs + ClientLimits.transactionMarginMs)
+            timeoutMs: configuration.operationTimeoutMs + ClientLimits.transactionMarginMs, isBounded: !waitsForRecords)
         guard case .transacted(let outcome) = response else { throw Router.unexpectedAnswer }
         return outcome
     }
