@@ -319,6 +319,7 @@ sim: stormo-sim-with-mutants
 	$(SIMULATOR) run --groups --seeds $(SEEDS) $(ARGS)
 	$(SIMULATOR) run --queues --seeds $(SEEDS) $(ARGS)
 	$(SIMULATOR) run --recoveries --seeds $(SEEDS) $(ARGS)
+	$(SIMULATOR) run --names --seeds $(SEEDS) $(ARGS)
 	$(SIMULATOR) run --shapes --seeds $(SEEDS) $(ARGS)
 	$(SIMULATOR) run --outages --seeds $(SEEDS) $(ARGS)
 	$(SIMULATOR) run --drills --seeds $(SEEDS) $(ARGS)

@@ -1,4 +1,5 @@
 import NodeCore
+import QueueCore
 import Testing
 import Wire
 
@@ -9,6 +10,7 @@ import Wire
     enum Request: CaseIterable {
         case get, put, delete, putIfAbsent, compareAndSet, refusedOnAbsentKey, acquire, publish
         case readingTransaction, writingTransaction, publishingTransaction
+        case namedCompareAndSet, delayedRecord, update, earlyTransaction
     }
 
     private static let syncMs: UInt64 = 60
@@ -36,14 +38,25 @@ import Wire
         case .put: return .put(1, to: key)
         case .delete: return write(.delete(condition: .none))
         case .putIfAbsent: return write(.put(value: [1], ttlMs: nil, condition: .absent))
-        case .compareAndSet, .refusedOnAbsentKey:
-            let written = scene.ask(.put(1, to: request == .compareAndSet ? key : Key("other")))
+        case .compareAndSet, .refusedOnAbsentKey, .namedCompareAndSet:
+            let written = scene.ask(.put(1, to: request == .refusedOnAbsentKey ? Key("other") : key))
             let version = if case .writeAnswer(let answer)? = written { answer.version } else { Ballot?.none }
-            return write(.put(value: [2], ttlMs: nil, condition: .version(try #require(version))))
+            let change = RegisterChange.put(value: [2], ttlMs: nil, condition: .version(try #require(version)))
+            return request == .namedCompareAndSet
+                ? .namedWrite(NamedWrite(key: key, name: 100, change: change)) : write(change)
+        case .delayedRecord:
+            let value = try WaitingRecord(Record(key: nil, value: [1], timestampMs: 1), hasPointer: false).encoded()
+            let keys = (0...).lazy.map {
+                TimerID(topic: "t", "\(key)/\($0)").key(dueMs: scene.cluster.wallMs + 3_600_000)
+            }
+            let timer = try #require(keys.first { scene.replicas(of: $0).first == scene.replicas(of: key).first })
+            return .namedWrite(
+                NamedWrite(key: timer, name: 100, change: .put(value: value, ttlMs: nil, condition: .absent)))
+        case .update: return .transact(Transact(writes: [transaction.writes[0]], idempotency: transaction.idempotency))
         case .acquire: return write(.acquire(owner: "a", ttlMs: 30_000))
         case .publish: return .produce(Produce(partition: scene.partition, batch: transaction.batches[0].batch))
         case .readingTransaction: return .transact(Transact(reads: [key]))
-        case .writingTransaction, .publishingTransaction: return .transact(transaction)
+        case .writingTransaction, .publishingTransaction, .earlyTransaction: return .transact(transaction)
         }
     }
 
@@ -55,11 +68,12 @@ import Wire
         let message = try message(request, on: key)
         scene.cluster.run(forMs: restMs)
         let beganMs = scene.cluster.nowMs
-        #expect(try #require(scene.ask(message, at: node)).errorCode == nil)
+        let client = scene.send(message, to: node, flags: request == .earlyTransaction ? .bounded : [])
+        #expect(try #require(scene.response(to: client)).errorCode == nil)
         return scene.cluster.nowMs - beganMs
     }
 
-    @Test(arguments: zip(Request.allCases, [0, 1, 1, 1, 1, 0, 1, 1, 0, 2, 3] as [UInt64]))
+    @Test(arguments: zip(Request.allCases, [0, 1, 1, 1, 1, 0, 1, 1, 0, 2, 3, 1, 1, 2, 2] as [UInt64]))
     func `a request takes its number of syncs, whenever it follows the last one`(request: Request, expected: UInt64)
         throws
     {
@@ -104,7 +118,7 @@ import Wire
     }
 
     /// The primary coordinates, and is the first replica of the keys. A request to another node adds a round trip for each of these.
-    @Test(arguments: zip(Request.allCases, [1, 1, 1, 2, 2, 1, 2, 1, 2, 4, 5] as [UInt64]))
+    @Test(arguments: zip(Request.allCases, [1, 1, 1, 2, 2, 1, 2, 1, 2, 4, 5, 2, 2, 3, 4] as [UInt64]))
     func `a request takes its number of round trips between equal sites`(request: Request, expected: UInt64) throws {
         let roundTripMs: UInt64 = 40
         scene.cluster.syncMs = 1...1

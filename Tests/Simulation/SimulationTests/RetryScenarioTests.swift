@@ -10,6 +10,13 @@ import Testing
         }
     }
 
+    @Test func `a named write takes effect once, and its retry is told the truth`() {
+        for seed in 0..<UInt64(4) {
+            let failures = Simulator.run(Scenario(seed: seed, .names)).failures
+            #expect(failures.isEmpty, "stormo-sim run --names --seed \(seed) --trace: \(failures)")
+        }
+    }
+
     @Test func `a call with an idempotency key acts once, and never after it has returned`() {
         for seed in 0..<UInt64(4) {
             let failures = Simulator.run(Scenario(seed: seed, .claims)).failures

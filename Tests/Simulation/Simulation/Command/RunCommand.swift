@@ -18,6 +18,7 @@ struct RunCommand: AsyncParsableCommand {
     @Flag(help: "Clients store, replace and cancel delayed records beside a schedule.") var timers = false
     @Flag(help: "The clocks of one, most or all hosts leap, under running nodes and at a start.") var clocks = false
     @Flag(help: "Clients retry puts and publishes by their write ids.") var retries = false
+    @Flag(help: "Clients retry conditional writes and delayed records by their names.") var names = false
     @Flag(help: "Clients repeat requests with idempotency keys through gateways that fail.") var claims = false
     @Flag(help: "A queue and its topic go through restores, unclean elections and late retries.") var recoveries = false
     @Flag(help: "The ring grows and shrinks, and a topic is altered.") var shapes = false
@@ -50,6 +51,7 @@ struct RunCommand: AsyncParsableCommand {
         if backups { return .backups }
         if clocks { return .clocks }
         if retries { return .retries }
+        if names { return .names }
         if claims { return .claims }
         if recoveries { return .recoveries }
         if shapes { return .shapes }

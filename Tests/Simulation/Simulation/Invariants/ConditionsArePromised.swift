@@ -14,7 +14,7 @@ struct ConditionsArePromised: Invariant {
         let sinceMs = sinceMs ?? cluster.wallMs
         self.sinceMs = sinceMs
         guard case .sent(let node, _, .accept(let accept)) = event, accept.ballot.node == node.nodeID,
-            accept.cell.base != nil, accept.cell.version == accept.ballot, !accept.key.isLocal,
+            accept.cell.base != nil, isFirstProposal(accept), !accept.key.isLocal,
             accept.ballot.time.milliseconds >= sinceMs, proposed.insert(accept.ballot).inserted,
             let ring = cluster.virtualNodes[node].node?.ring,
             // What is on its own disk already was proposed before, perhaps to itself alone.
@@ -37,5 +37,12 @@ struct ConditionsArePromised: Invariant {
             }
         }
         return nil
+    }
+
+    private func isFirstProposal(_ accept: Accept) -> Bool {
+        let version = accept.cell.version
+        return version == accept.ballot
+            || version.node.rawValue >= NamedCalls.firstName
+                && version == NamedWrite.version(named: version.node.rawValue, under: accept.ballot)
     }
 }

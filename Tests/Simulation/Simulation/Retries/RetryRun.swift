@@ -21,6 +21,18 @@ final class RetryRun {
         (scene.cluster.skipsIdleTicks, scene.cluster.isTracing) = (true, isTracing)
     }
 
+    /// A fourth node waits to join the ring, and tombstones go after some seconds.
+    init(namesOf seed: UInt64, isTracing: Bool) {
+        dice = Dice(seed: seed, 0)
+        (crashesNodes, freezesNodes) = (seed % 2 == 1, seed % 4 >= 2)
+        var limits = CoreLimits()
+        (limits.virtualNodes, limits.graceMs, limits.operationAgeMaxMs) = (4, 7_000, 2_500)
+        (limits.repair.repairIntervalMs, limits.repair.hintAgeMaxMs, limits.ballotCeilingLeadMs) = (1_000, 3_000, 500)
+        scene = TransactionCluster(nodes: 4, members: 3, seed: seed, limits: limits)
+        scene.cluster.features = .known
+        (scene.cluster.skipsIdleTicks, scene.cluster.isTracing) = (true, isTracing)
+    }
+
     var cluster: VirtualCluster { scene.cluster }
 
     func run() -> RunResult {
@@ -51,6 +63,37 @@ final class RetryRun {
             failures.append(Failure(check: "progress", detail: "no call succeeded"))
         }
         return RunResult(failures: failures, digest: cluster.answersDigest, trace: cluster.trace)
+    }
+
+    /// The workload of named writes, beside a change of the ring, a lost disk, wrong clocks and the pauses of backups.
+    func runNames() -> RunResult {
+        let calls = NamedCalls(run: self)
+        for _ in 0..<70 { after(ms: pick(0...9_000), calls.step) }
+        for _ in 0..<4 { after(ms: pick(0...9_000), calls.storeDelayedRecord) }
+        after(ms: 0, calls.writeAndForget)
+        for node in 0..<4 { cluster.setSkew(of: node, toMs: dice.chance(0.5) ? 0 : Int64(pick(0...60)) - 30) }
+        if crashesNodes { for round: UInt64 in 0..<2 { after(ms: round * 4_000 + pick(0...2_000), crashNode) } }
+        if freezesNodes { for round: UInt64 in 0..<5 { after(ms: round * 2_000 + 300, calls.writeThroughFrozenNode) } }
+        if dice.chance(0.5) {
+            after(ms: pick(0...8_000)) { [self] in
+                send(.changeRing(ChangeRing(change: .add("n4"), dryRun: false))) { _ in }
+            }
+        } else if !crashesNodes {
+            after(ms: pick(1_000...8_000)) { [self] in crashNode(losingDisk: true) }
+        }
+        for id: UInt64 in 1...3 {
+            after(ms: pick(0...9_000)) { [self] in
+                for node in 0..<3 { send(.pin(PinRequest(id: id)), to: node) { _ in } }
+                after(ms: pick(0...300)) { [self] in
+                    for node in 0..<3 { send(.unpin(Unpin(id: id)), to: node) { _ in } }
+                }
+            }
+        }
+        play(forMs: 60_000)
+        cluster.run(forMs: 8_000)
+        return RunResult(
+            failures: calls.failures(given: scene.log()?.records ?? []), digest: cluster.answersDigest,
+            trace: cluster.trace)
     }
 
     private func play(forMs ms: UInt64) {
@@ -123,9 +166,12 @@ final class RetryRun {
         for timer in due { timer.action() }
     }
 
-    private func crashNode() {
+    private func crashNode() { crashNode(losingDisk: false) }
+
+    private func crashNode(losingDisk: Bool) {
         let node = anyNode()
         cluster.crash(node, keeping: dice.pick(0...3))
+        if losingDisk { cluster.lose(node) }
         cluster.announce(node, .dead)
         after(ms: pick(100...1_500)) { [cluster] in
             cluster.restart(node)

@@ -98,6 +98,7 @@ package final class Simulator: ClusterObserver, ClusterDriver {
             switch scenario.workload {
             case .clocks: ClockRun(seed: seed).run()
             case .retries: RetryRun(seed: seed, isTracing: isTracing).run()
+            case .names: RetryRun(namesOf: seed, isTracing: isTracing).runNames()
             case .claims: RetryRun(seed: seed, isTracing: isTracing).runClaims()
             case .shapes: ShapeRun(seed: seed, isTracing: isTracing).run()
             case .outages: OutageRun(seed: seed).run(isTracing: isTracing)

@@ -61,7 +61,8 @@ package struct Scenario: Sendable {
         self.seed = seed
         self.workload = workload
         switch workload {
-        case .registers, .groups, .queues, .timers, .clocks, .retries, .claims, .recoveries, .shapes, .outages, .drills:
+        case .registers, .groups, .queues, .timers, .clocks, .retries, .names, .claims, .recoveries, .shapes, .outages,
+            .drills:
             drawCluster()
         case .logs, .transactions, .backups: drawLogCluster()
         }
@@ -80,7 +81,7 @@ package struct Scenario: Sendable {
         skewMs = drawnSkews()
         switch workload {
         case .registers: drawClients()
-        case .timers, .clocks, .retries, .claims, .recoveries, .shapes, .outages, .drills: break
+        case .timers, .clocks, .retries, .names, .claims, .recoveries, .shapes, .outages, .drills: break
         case .logs, .backups:
             drawLogClients()
             drawLostTail()

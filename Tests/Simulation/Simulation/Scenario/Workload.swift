@@ -21,6 +21,8 @@ package enum Workload: CaseIterable, Sendable {
     case clocks
     /// Puts and publishes with write ids. `RetryRun` takes only the seed from the scenario.
     case retries
+    /// Conditional writes and delayed records whose versions name their calls. `RetryRun` takes only the seed from the scenario.
+    case names
     /// Requests with idempotency keys through gateways that die and freeze. `RetryRun` takes only the seed from the scenario.
     case claims
     /// Restores, unclean elections and late retries. `RecoveryRun` takes only the seed from the scenario.
@@ -39,6 +41,9 @@ package enum Workload: CaseIterable, Sendable {
         switch mutant {
         case .queue: self = .queues
         case .transaction: self = .transactions
+        case .retry(.namedWriteTakesPromisedPath), .retry(.namedVersionBelowBase), .retry(.overwriteProvesMissing),
+            .retry(.twoChangesProveMissing), .retry(.refusalGetsName), .retry(.forgottenWriteCountsAsMissing):
+            self = .names
         case .retry: self = .retries
         case .link, .gossip: self = .outages
         case .claim: self = .claims

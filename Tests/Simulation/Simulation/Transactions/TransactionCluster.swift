@@ -21,9 +21,9 @@ package final class TransactionCluster {
     }
 
     /// Returns the number under which the response comes.
-    package func send(_ message: Message, to node: Int = 0) -> Int {
+    package func send(_ message: Message, to node: Int = 0, flags: FrameHeader.Flags = []) -> Int {
         lastClient += 1
-        cluster.request(lastClient, to: node, message, stampMs: cluster.wallMs)
+        cluster.request(lastClient, to: node, message, stampMs: cluster.wallMs, flags: flags)
         return lastClient
     }
 
