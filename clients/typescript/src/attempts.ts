@@ -6,6 +6,7 @@ import type { Document } from "./json.ts";
 import type { Request } from "./session.ts";
 import { backoff } from "./time.ts";
 import type { Disconnection, Incoming } from "./transport.ts";
+import { FAILED_CONDITIONS, isNamedId } from "./write-ids.ts";
 
 /** A repetition usually settles a 504. A gateway that says so this often cannot find out. */
 const UNKNOWN_RESPONSES_MAX = 3;
@@ -111,6 +112,7 @@ export class Attempts {
     if (isInvalid(refusal) || refusal.code === "transaction_refused") return true;
     // A gateway checks the token before it looks for an earlier attempt.
     if (refusal instanceof Denied) return false;
+    if (this.#isRetry && isNamedId(this.key)) return FAILED_CONDITIONS.includes(refusal.code ?? "");
     // The gateway stores a refusal only for a generated key, and a transaction stores only its own.
     const isStored = !(this.#isRetry || typeof this.#request.idempotencyKey === "string" || this.#request.path === "/txn");
     return isStored || (refusal.code === "idempotency_key_reused" && !this.#isRetry);

@@ -1,7 +1,7 @@
 import { errorOf, isRefusal, Refused, type StormoError, Unavailable } from "./errors.ts";
 import { type Document, parse, stringify, type Value } from "./json.ts";
 import { checkHeader, CONFLICTS_SHARE, type Connected, type Keyed, type Session, type Timed } from "./session.ts";
-import { readKey, writeAlone, writeKey } from "./sharing.ts";
+import { readKey, writeAlone, writeKey, writeKeyConditionally, writeNamed } from "./sharing.ts";
 import { backoff, now } from "./time.ts";
 import { listOf, optionalTime, segment, type Stored, storedOf, valueMember } from "./values.ts";
 
@@ -64,6 +64,12 @@ function conditionHeaders({ ifVersion, ifAbsent }: PutOptions): { [name: string]
   };
 }
 
+/** Returns a condition for an entry of a batch, or nothing if an entry cannot mean the same as the headers. */
+function conditionMember({ ifVersion, ifAbsent }: PutOptions): string | undefined {
+  if (ifVersion === undefined) return '"if_absent":true';
+  return ifAbsent || ifVersion.includes('"') ? undefined : `"if_version":${JSON.stringify(ifVersion)}`;
+}
+
 /** Puts a key, or deletes it if there is no body. */
 function write(session: Session, key: string, body: string | undefined, options: PutOptions & Keyed): Promise<Document> {
   const { idempotencyKey } = options;
@@ -75,7 +81,10 @@ function write(session: Session, key: string, body: string | undefined, options:
     idempotencyKey,
   } as const;
   if (!options.ifAbsent && options.ifVersion === undefined) return writeKey(session, key, request);
-  return session.send({ ...request, headers: conditionHeaders(options) }).then((reply) => reply.document);
+  const conditional = { ...request, headers: conditionHeaders(options) };
+  const member = conditionMember(options);
+  if (member) return writeKeyConditionally(session, key, member, conditional);
+  return session.send(conditional).then((reply) => reply.document);
 }
 
 /** Returns a key's entry, or null if it does not exist. With the consistency `one` the entry may be stale. */
@@ -127,9 +136,10 @@ export async function compareAndSet(
   value: unknown,
   { ttl, idempotencyKey, timeout }: { ttl?: number } & Keyed & Timed = {},
 ): Promise<boolean> {
-  const body = { key, ...valueMember(old, "old"), ...valueMember(value, "new"), ttl };
+  const body = stringify({ key, ...valueMember(old, "old"), ...valueMember(value, "new"), ttl });
+  const request = { method: "POST", path: "/kv/cas", safety: "keyed", body, idempotencyKey } as const;
   try {
-    await this.session.limited({ timeout }).call("POST", "/kv/cas", "keyed", { body, idempotencyKey });
+    await writeNamed(this.session.limited({ timeout }), request, { canRecall: true });
     return true;
   } catch (error) {
     if (isRefusal(error, "comparison_failed")) return false;

@@ -69,6 +69,12 @@ export interface Request extends Keyed, Abortable {
   isRenewal?: boolean;
 }
 
+export interface AttemptOptions extends Abortable {
+  headers?: HeaderValues;
+  /** Whether the code `unavailable` is no outage, so that the gateway also gets the next request. */
+  mayBeDeclined?: boolean;
+}
+
 export interface Reply {
   gateway: string;
   document: Document;
@@ -249,6 +255,11 @@ export class Session {
     return !this.#shared.fetch && nodeDispatcher() !== undefined;
   }
 
+  /** Whether a call can begin with a named write id now. */
+  canName(subject?: string): boolean {
+    return this.sendsOnce && this.writeIds.canName(now(), subject);
+  }
+
   /** A route has one batcher for each power of two among its calls' timeouts. */
   batcher(route: string, exponent: number, create: (root: Session) => Batcher): Batcher {
     const { batchers } = this.#shared;
@@ -353,20 +364,21 @@ export class Session {
     body: string | undefined,
     deadline: number,
     hasPriority: boolean,
-    more?: HeaderValues,
+    { headers: more, mayBeDeclined, signal }: AttemptOptions = {},
   ): Promise<Document | Unsettled> {
     const common = body ? this.#jsonHeaders : this.#headers;
     const headers = more ? { ...common, ...more } : common;
-    const terms = { patience: patienceOf(this.timeout, deadline - now()), deadline, hasPriority };
+    const terms = { patience: patienceOf(this.timeout, deadline - now()), deadline, hasPriority, signal };
     const outcome = await gateway.exchange({ method: body ? "POST" : "GET", target, headers, body }, terms);
     if (outcome instanceof Disconnection) {
-      this.#avoid(gateway);
+      if (!signal?.aborted) this.#avoid(gateway);
       return new Unsettled({ mayHaveApplied: outcome.wasSent, outage: [gateway, outcome] });
     }
     const { document, isSuccess } = this.#observe(outcome);
     if (isSuccess) return document;
     const error = this.#errorOf(outcome.status, document);
-    if (error instanceof Refused) return new Unsettled({ mayHaveApplied: false, problem: document });
+    const isDeclined = mayBeDeclined && error instanceof Unavailable && error.code === "unavailable";
+    if (error instanceof Refused || isDeclined) return new Unsettled({ mayHaveApplied: false, problem: document });
     this.#avoid(gateway);
     return new Unsettled({ mayHaveApplied: error instanceof OutcomeUnknown, problem: document, outage: [gateway, outcome] });
   }

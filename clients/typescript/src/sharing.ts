@@ -1,17 +1,17 @@
 // The cheap first attempt of gets, puts, deletes and publishes, which concurrent calls share
 // (docs/internals/clients.md).
 // A request that fails as a whole is repeated as a whole, so that a slow gateway gets no more work than a fast one. A call that is
-// refused, or whose outcome no gateway remembers, continues alone.
+// refused, or whose outcome no gateway remembers, continues alone. Only a failed condition is final at once.
 
 import { type Attempts, Unsettled } from "./attempts.ts";
 import { BATCH_CHARACTERS_MAX, Batcher, type Call, type Outcome, type QueuedCall } from "./batching.ts";
-import { StormoError } from "./errors.ts";
+import { errorOf, StormoError } from "./errors.ts";
 import type { Gateway } from "./gateway.ts";
 import type { Document } from "./json.ts";
-import { ATTEMPT_MAX, isProblem, type Request, type Session } from "./session.ts";
+import { ATTEMPT_MAX, type AttemptOptions, isProblem, type Request, type Session } from "./session.ts";
 import { backoff, now } from "./time.ts";
 import { Disconnection } from "./transport.ts";
-import { isWriteId, refusesParameter } from "./write-ids.ts";
+import { FAILED_CONDITIONS, isNamedId, isWriteId, refusesParameter } from "./write-ids.ts";
 
 /** After this many seconds, the gateway answers a shared read without its slow keys. */
 const KEY_WAIT_MAX = 1;
@@ -26,15 +26,25 @@ const OUTAGE_CODES = ["no_quorum", "unreachable", "shutting_down", "no_nodes"];
 const DEADLINE_MARGIN_MAX = 1;
 /** Unlike the route of one key, that of many takes no body over 1 MiB. */
 const KEY_ENTRY_CHARACTERS_MAX = 340_000;
+/** The members of a failed condition's problem that an entry of a batch may lack. */
+const PRECONDITION_FAILED = { type: "urn:stormo:problem:precondition_failed", title: "The condition does not hold" };
 
 interface Route {
   path: string;
   /** The name of the request's list. */
   member: "keys" | "writes" | "records";
   hasWriteId: boolean;
+  isNamed?: boolean;
+}
+
+interface Naming {
+  /** If the gateway declines the first attempt, the next calls of this subject skip theirs. */
+  subject?: string;
+  canRecall: boolean;
 }
 
 const READS: Route = { path: "/kv/batch/read", member: "keys", hasWriteId: false };
+const CONDITIONAL_WRITES: Route = { path: "/kv/batch/write", member: "writes", hasWriteId: true, isNamed: true };
 
 function bodyOf({ member }: Route, calls: Call[]): string {
   return `{"${member}":[${calls.map((call) => call.entry).join(",")}]}`;
@@ -51,6 +61,18 @@ export function writeKey(session: Session, key: string, alone: Request & { body?
   if (entry.length > KEY_ENTRY_CHARACTERS_MAX) return sendAlone(session, alone);
   const hasWriteId = alone.idempotencyKey === undefined;
   return perform(session, { path: "/kv/batch/write", member: "writes", hasWriteId }, entry, key, alone);
+}
+
+/** Works like `writeKey`. `condition` is the entry's member that stands for the request's header. */
+export function writeKeyConditionally(
+  session: Session,
+  key: string,
+  condition: string,
+  alone: Request & { body?: string },
+): Promise<Document> {
+  const entry = `{"key":${JSON.stringify(key)},${condition},${alone.body?.slice(1) ?? '"delete":true}'}`;
+  const canShare = alone.idempotencyKey === undefined && entry.length <= KEY_ENTRY_CHARACTERS_MAX && session.canName();
+  return canShare ? perform(session, CONDITIONAL_WRITES, entry, key, alone) : sendAlone(session, alone, isNamedId);
 }
 
 /**
@@ -73,9 +95,54 @@ export async function writeAlone(session: Session, request: Request & { body: st
   return outcome instanceof Unsettled ? (await session.send(request, outcome, deadline)).document : outcome;
 }
 
-async function sendAlone(session: Session, request: Request): Promise<Document> {
+/** Posts a call alone, with a named write id if it is eligible for one. */
+export async function writeNamed(
+  session: Session,
+  request: Request & { body: string },
+  naming: Naming,
+  isEligible = true,
+): Promise<Document> {
+  if (!isEligible || request.idempotencyKey !== undefined || !session.canName(naming.subject)) {
+    return await sendAlone(session, request, isNamedId);
+  }
+  const deadline = now() + session.timeLeft(now());
+  const outcome = await attemptNamed(session, request, deadline, naming);
+  return outcome instanceof Unsettled ? (await session.send(request, outcome, deadline)).document : outcome;
+}
+
+/** Makes a first attempt with a named write id, and throws the error of a failed condition. */
+export async function attemptNamed(
+  session: Session,
+  request: Request & { body: string },
+  deadline: number,
+  { subject, canRecall }: Naming,
+): Promise<Outcome> {
+  const { path, body, wait = 0, signal } = request;
+  const writeId = session.writeIds.make(now(), true);
+  if (!writeId) return new Unsettled({ mayHaveApplied: false });
+  const options = { canRecall, mayBeDeclined: subject !== undefined, signal };
+  const outcome = await attempt(session, session.gateways[0], path, body, writeId, deadline, wait > 0, options);
+  if (outcome instanceof Unsettled) {
+    throwFailedCondition(request, outcome);
+    if (subject && outcome.problem.code === "unavailable") session.writeIds.skip(subject, now());
+  }
+  return outcome;
+}
+
+/** Throws the error that the request would get if it were sent alone with an idempotency key. */
+function throwFailedCondition({ method, path }: Request, { mayHaveApplied, problem }: Unsettled): void {
+  if (mayHaveApplied || !FAILED_CONDITIONS.includes(problem.code)) return;
+  const { key: _, ...entry } = problem;
+  const error = problem.code === "precondition_failed"
+    ? errorOf(412, { ...PRECONDITION_FAILED, ...entry })
+    : errorOf(409, problem);
+  // An error's stack keeps the message that it was created with.
+  throw new (error.constructor as typeof StormoError)(`${method} ${path}: ${error.message}`, error.problem);
+}
+
+async function sendAlone(session: Session, request: Request, isRetryId = isWriteId): Promise<Document> {
   const key = request.idempotencyKey;
-  return (await session.send(request, isWriteId(key) ? new Unsettled({ mayHaveApplied: true, retryId: key }) : undefined))
+  return (await session.send(request, isRetryId(key) ? new Unsettled({ mayHaveApplied: true, retryId: key }) : undefined))
     .document;
 }
 
@@ -90,13 +157,13 @@ async function perform(session: Session, route: Route, entry: string, key: Call[
   // A request ends at the earliest deadline of its calls, so only timeouts within a factor of two share one.
   const exponent = Math.floor(Math.log2(seconds));
   const batcher = session.batcher(
-    route.hasWriteId ? `${route.path}?first` : route.path,
+    route.hasWriteId ? `${route.path}?${route.isNamed ? "named" : "first"}` : route.path,
     exponent,
     (root) => makeBatcher(root, route, 2 ** exponent),
   );
   try {
     const shared = batcher.enter(call);
-    const writeId = !shared && route.hasWriteId && session.writeIds.make(began);
+    const writeId = !shared && route.hasWriteId && session.writeIds.make(began, route.isNamed);
     let outcome = shared && await shared;
     if (writeId) {
       const isSmall = entry.length <= BATCH_CHARACTERS_MAX;
@@ -112,6 +179,7 @@ async function perform(session: Session, route: Route, entry: string, key: Call[
       outcome = split(route, [call], whole, writeId)[0];
     }
     if (outcome && !(outcome instanceof Unsettled)) return outcome;
+    if (outcome && route.isNamed) throwFailedCondition(alone, outcome);
     return (await session.send(alone, outcome, call.deadline)).document;
   } finally {
     batcher.leave();
@@ -132,15 +200,17 @@ async function attempt(
   writeId: string | undefined,
   deadline: number,
   hasPriority: boolean,
+  options?: AttemptOptions & { canRecall: boolean },
 ): Promise<Outcome> {
-  const outcome = await session.attempt(gateway, writeId ? `${path}?first=${writeId}` : path, body, deadline, hasPriority);
+  const target = writeId ? `${path}?first=${writeId}` : path;
+  const outcome = await session.attempt(gateway, target, body, deadline, hasPriority, options);
   if (!(outcome instanceof Unsettled) || !writeId) return outcome;
-  if (refusesParameter(outcome.problem, "first")) session.writeIds.forget(now());
+  if (refusesParameter(outcome.problem, "first")) session.writeIds.recordRefusal(writeId, now());
   if (!outcome.mayHaveApplied) {
     // A gateway also refuses an id that was too long on its way, which is no reason to wait.
     return outcome.problem.code === "unavailable" ? new Unsettled({ ...outcome, outage: undefined }) : outcome;
   }
-  const remembered = !isProblem(outcome.problem) &&
+  const remembered = (options?.canRecall ?? true) && !isProblem(outcome.problem) &&
     await recall(session, gateway, `${path}?recall=${writeId}`, body, deadline, hasPriority);
   return remembered || new Unsettled({ ...outcome, retryId: writeId });
 }
@@ -223,7 +293,7 @@ async function read(
   const waitMs = Math.ceil(Math.min(KEY_WAIT_MAX, session.timeout / 4) * 1000);
   // A browser would first ask the gateway whether it allows the header.
   const headers = skipsSlowKeys && session.sendsOnce ? { "Stormo-Key-Wait-Ms": String(waitMs) } : undefined;
-  return split(READS, calls, await session.attempt(gateway, READS.path, bodyOf(READS, calls), deadline, true, headers));
+  return split(READS, calls, await session.attempt(gateway, READS.path, bodyOf(READS, calls), deadline, true, { headers }));
 }
 
 async function write(
@@ -239,7 +309,7 @@ async function write(
       return calls.map(() => new Unsettled({ ...health, mayHaveApplied: false }));
     }
   }
-  const writeId = route.hasWriteId ? session.writeIds.make(now()) : undefined;
+  const writeId = route.hasWriteId ? session.writeIds.make(now(), route.isNamed) : undefined;
   if (route.hasWriteId && !writeId) return calls.map(() => new Unsettled({ mayHaveApplied: false }));
   let whole = await attempt(session, gateway, route.path, bodyOf(route, calls), writeId, deadline, true);
   if (whole instanceof Unsettled && whole.retryId && route.member === "records" && calls.length > 1) {

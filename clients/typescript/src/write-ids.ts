@@ -1,16 +1,27 @@
 // Write ids, which let a write be retried safely although its first attempt stores no response
-// (docs/internals/clients.md).
+// (docs/internals/clients.md). A named id (`w2`) does the same for conditional writes, locks and delayed records.
 
 import type { Document } from "./json.ts";
 
 /** The seconds for which the cluster's time, or its absence, is relied on. */
 const TIME_AGE_MAX = 300;
+/** The seconds for which a subject gets no named id after one was of no use. */
+const SKIP_SECONDS = 1;
+/** Beyond this number of skipped subjects, all are forgotten. */
+const SKIPPED_MAX = 1024;
+
+/** These refusals are final for a first attempt with a named id, and the gateway stores them for its retry. */
+export const FAILED_CONDITIONS = ["precondition_failed", "comparison_failed", "lock_held"];
 
 export function isWriteId(key: unknown): key is string {
-  return typeof key === "string" && /^w1\.[\da-fA-F]{16}\.\d+\.[\da-f]{32}(\.\d+){0,2}$/.test(key);
+  return typeof key === "string" && /^w[12]\.[\da-fA-F]{16}\.\d+\.[\da-f]{32}(\.\d+){0,2}$/.test(key);
 }
 
-/** Whether the problem is that of a gateway before 0.4.0, which knows neither `first` nor `retry`. */
+export function isNamedId(key: unknown): key is string {
+  return isWriteId(key) && key.startsWith("w2.");
+}
+
+/** Whether the gateway cannot take the write id. Those before 0.4.0 take none, and those up to 0.7.0 no named one. */
 export function refusesParameter({ errors }: Document, name: string): boolean {
   return Array.isArray(errors) && errors.some((error) => error?.field === name);
 }
@@ -18,6 +29,9 @@ export function refusesParameter({ errors }: Document, name: string): boolean {
 export class WriteIds {
   #time?: string;
   #arrivedAt = -Infinity;
+  #namedRefusedAt = -Infinity;
+  /** When each subject, such as a busy lock, gets named ids again. */
+  readonly #skippedUntil = new Map<string | undefined, number>();
 
   observe(time: string | null | undefined, now: number): void {
     if (!time && !this.isOutdated(now)) return;
@@ -25,9 +39,24 @@ export class WriteIds {
     this.#arrivedAt = now;
   }
 
-  forget(now: number): void {
-    this.#time = undefined;
-    this.#arrivedAt = now;
+  /** Suspends the ids of a kind that a gateway cannot take. Named ids need all that plain ones need. */
+  recordRefusal(writeId: string, now: number): void {
+    if (isNamedId(writeId)) {
+      this.#namedRefusedAt = now;
+    } else {
+      this.#time = undefined;
+      this.#arrivedAt = now;
+    }
+  }
+
+  skip(subject: string, now: number): void {
+    if (this.#skippedUntil.size >= SKIPPED_MAX) this.#skippedUntil.clear();
+    this.#skippedUntil.set(subject, now + SKIP_SECONDS);
+  }
+
+  canName(now: number, subject?: string): boolean {
+    const hasTime = this.#time !== undefined && !this.isOutdated(now);
+    return hasTime && now - this.#namedRefusedAt > TIME_AGE_MAX && now >= (this.#skippedUntil.get(subject) ?? now);
   }
 
   isOutdated(now: number): boolean {
@@ -38,8 +67,10 @@ export class WriteIds {
     return !this.#time && !this.isOutdated(now);
   }
 
-  make(now: number): string | undefined {
+  make(now: number, isNamed = false): string | undefined {
     if (!this.#time || this.isOutdated(now) || !/^[\da-f]{16}$/i.test(this.#time)) return undefined;
-    return `w1.${this.#time}.${Math.floor((now - this.#arrivedAt) * 1000)}.${crypto.randomUUID().replaceAll("-", "")}`;
+    if (isNamed && !this.canName(now)) return undefined;
+    const age = Math.floor((now - this.#arrivedAt) * 1000);
+    return `${isNamed ? "w2" : "w1"}.${this.#time}.${age}.${crypto.randomUUID().replaceAll("-", "")}`;
   }
 }

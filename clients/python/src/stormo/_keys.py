@@ -113,16 +113,28 @@ def get(
     return None if document.get("status") == 404 else entry_of(document)
 
 
+def _condition_member(condition: dict[str, str]) -> bytes | None:
+    """Returns the headers' condition for an entry of a batch, or None if an entry cannot mean the same."""
+    if "If-Match" not in condition:
+        return b'"if_absent":true'
+    version = condition["If-Match"][1:-1]
+    return None if len(condition) > 1 or '"' in version else b'"if_version":%b' % encode_text(version)
+
+
 def _write(session: Session, key: str, body: bytes | None, condition: dict[str, str], given: IdempotencyKey) -> Plan[Document]:
     """Puts a key, or deletes it if there is no body."""
 
     def alone() -> Request:
         return Request("PUT" if body else "DELETE", _path(key), Safety.KEYED, body, headers=condition, idempotency_key=given)
 
-    if condition or not isinstance(key, str):
+    if not isinstance(key, str):
         return session.call(alone())
-    entry = b'{"key":%b,%b' % (encode_text(key), body[1:] if body else b'"delete":true}')
-    return _sharing.write_key(session, key, entry, given, alone)
+    change = body[1:] if body else b'"delete":true}'
+    if not condition:
+        return _sharing.write_key(session, key, b'{"key":%b,%b' % (encode_text(key), change), given, alone)
+    if not (member := _condition_member(condition)):
+        return session.call(alone())
+    return _sharing.write_key_conditionally(session, key, b'{"key":%b,%b,%b' % (encode_text(key), member, change), alone())
 
 
 def put(
@@ -173,7 +185,8 @@ def compare_and_set(
     session = session.limited(timeout)
     body = {"key": key, **value_member(old, "old"), **value_member(new, "new"), **present(ttl=ttl)}
     try:
-        yield from session.call(Request("POST", "/kv/cas", Safety.KEYED, body, idempotency_key=idempotency_key))
+        request = Request("POST", "/kv/cas", Safety.KEYED, encode(body), idempotency_key=idempotency_key)
+        yield from _sharing.write_named(session, request, can_recall=True)
     except Conflict as error:
         if error.code != "comparison_failed":
             raise

@@ -18,7 +18,7 @@ from ._documents import Document, encode, exact, parse, with_decoded_values
 from ._effects import Disconnected, Emit, Plan, Response, Runtime, Send, Source, Wait
 from ._errors import ClientClosed, ClosedInDoubt, Denied, OutcomeUnknown, Refused, StormoError, Unavailable, error_of
 from ._interruptions import reraise_interruption
-from ._write_ids import WriteIds, refuses_parameter
+from ._write_ids import WriteIds, is_named_id, refuses_parameter
 
 T = TypeVar("T")
 _COLLECTIONS = (list, tuple, set, frozenset, dict)
@@ -50,6 +50,8 @@ FOREIGN_BODY_SHOWN_MAX = 200
 PAGE_MAX = 1000
 # A client has a batcher for each topic that it publishes to. Beyond this number it begins with new ones.
 BATCHERS_MAX = 1024
+# These refusals are final for a first attempt with a named write id, and the gateway stores them for its retry.
+FAILED_CONDITIONS = ("precondition_failed", "comparison_failed", "lock_held")
 
 _HEADER_WORD = re.compile(r"[!-~]([ -~]*[!-~])?")
 
@@ -306,8 +308,12 @@ class Session:
         seconds: float,
         has_priority: bool,
         more: Mapping[str, str] | None = None,
+        may_be_declined: bool = False,
     ) -> Plan[Document | Unsettled]:
-        """Sends one POST, or a GET if there is no body, to the gateway of this index, and never repeats it."""
+        """Sends one POST, or a GET if there is no body, to the gateway of this index, and never repeats it.
+
+        With `may_be_declined`, the code `unavailable` is no outage, so the gateway also gets the next request.
+        """
         patience = _patience(self.timeout, seconds)
         method, headers = ("GET", self._headers) if body is None else ("POST", self._json_headers)
         headers = {**headers, **more} if more else headers
@@ -324,7 +330,7 @@ class Session:
         if is_success:
             return document
         error = self._error_of(response.status, document)
-        if isinstance(error, Refused):
+        if isinstance(error, Refused) or (may_be_declined and isinstance(error, Unavailable) and error.code == "unavailable"):
             return Unsettled(may_have_applied=False, problem=document)
         self._avoid(index)
         return Unsettled(isinstance(error, OutcomeUnknown), problem=document, outage=(index, response))
@@ -466,6 +472,8 @@ class Attempts:
         # A gateway checks the token before it looks for an earlier attempt.
         if isinstance(refusal, Denied):
             return False
+        if self._is_retry and is_named_id(self.key):
+            return refusal.code in FAILED_CONDITIONS
         # The gateway stores a refusal only for a generated key, and a transaction stores only its own.
         is_stored = not (self._is_retry or isinstance(self._request.idempotency_key, str) or self._request.path == "/txn")
         return is_stored or (refusal.code == "idempotency_key_reused" and not self._is_retry)

@@ -3,7 +3,7 @@
 See docs/internals/clients.md.
 
 A request that fails as a whole is repeated as a whole, so that a slow gateway gets no more work than a fast one. A call that is
-refused, or whose outcome no gateway remembers, continues alone on its own route.
+refused, or whose outcome no gateway remembers, continues alone on its own route. Only a failed condition is final at once.
 """
 
 import copy
@@ -16,11 +16,22 @@ from functools import lru_cache, partial
 from typing import Any, NamedTuple, TypeAlias
 
 from ._batching import BATCH_BYTES_MAX, Batcher, Call
-from ._documents import Document, exact, segment
+from ._documents import Document, encode, exact, segment
 from ._effects import Await, Disconnected, Plan, Response, Wait
-from ._errors import ClientClosed, StormoError
-from ._session import ATTEMPT_MAX, BATCHERS_MAX, IdempotencyKey, Request, Safety, Session, Unsettled, is_problem, pause
-from ._write_ids import is_write_id, refuses_parameter
+from ._errors import ClientClosed, StormoError, error_of
+from ._session import (
+    ATTEMPT_MAX,
+    BATCHERS_MAX,
+    FAILED_CONDITIONS,
+    IdempotencyKey,
+    Request,
+    Safety,
+    Session,
+    Unsettled,
+    is_problem,
+    pause,
+)
+from ._write_ids import is_named_id, is_write_id, refuses_parameter
 
 # After this many seconds, the gateway answers a shared read without its slow keys.
 KEY_WAIT_MAX = 1.0
@@ -35,6 +46,8 @@ OUTAGE_CODES = ("no_quorum", "unreachable", "shutting_down", "no_nodes")
 DEADLINE_MARGIN_MAX = 1.0
 # Unlike the route of one key, that of many takes no body over 1 MiB.
 KEY_ENTRY_BYTES_MAX = 1_000_000
+# The members of a failed condition's problem that an entry of a batch may lack.
+_PRECONDITION_FAILED = {"type": "urn:stormo:problem:precondition_failed", "title": "The condition does not hold"}
 
 # A call's element of the response, or what its further attempts must know.
 Outcome: TypeAlias = Document | Unsettled
@@ -45,6 +58,7 @@ class Route(NamedTuple):
     # The name of the request's list.
     member: bytes
     has_write_id: bool
+    is_named: bool = False
 
     def body(self, entries: list[bytes]) -> bytes:
         return b'{"%b":[%b]}' % (self.member, b",".join(entries))
@@ -53,6 +67,7 @@ class Route(NamedTuple):
 _READS = Route("/kv/batch/read", b"keys", has_write_id=False)
 _WRITES = Route("/kv/batch/write", b"writes", has_write_id=True)
 _WRITES_WITHOUT_ID = _WRITES._replace(has_write_id=False)
+_CONDITIONAL_WRITES = _WRITES._replace(is_named=True)
 
 
 def read_key(session: Session, entry: bytes, alone: Callable[[], Request]) -> Plan[Document]:
@@ -64,6 +79,13 @@ def write_key(session: Session, key: str, entry: bytes, given: IdempotencyKey, a
     if (given is not None and given is not False) or len(entry) > KEY_ENTRY_BYTES_MAX:
         return _send_alone(session, alone())
     return _perform(session, _WRITES if given is None else _WRITES_WITHOUT_ID, entry, exact(key), alone)
+
+
+def write_key_conditionally(session: Session, key: str, entry: bytes, alone: Request) -> Plan[Document]:
+    can_share = alone.idempotency_key is None and len(entry) <= KEY_ENTRY_BYTES_MAX
+    if not can_share or not session.write_ids.can_name(session.runtime.now()):
+        return _send_alone(session, alone, is_named_id)
+    return _perform(session, _CONDITIONAL_WRITES, entry, exact(key), lambda: alone)
 
 
 @lru_cache(maxsize=BATCHERS_MAX)
@@ -97,9 +119,51 @@ def write_alone(session: Session, path: str, body: bytes, given: IdempotencyKey,
     return (yield from session.send(request, outcome, deadline)).document if isinstance(outcome, Unsettled) else outcome
 
 
-def _send_alone(session: Session, request: Request) -> Plan[Document]:
+def write_named(
+    session: Session, request: Request, *, is_eligible: bool = True, subject: str | None = None, can_recall: bool = False
+) -> Plan[Document]:
+    """Posts a call alone, with a named write id if it is eligible for one. The other arguments are those of `attempt_named`."""
+    now = session.runtime.now()
+    if not is_eligible or request.idempotency_key is not None or not session.write_ids.can_name(now, subject):
+        return (yield from _send_alone(session, request, is_named_id))
+    deadline = now + session.time_left(now)
+    outcome = yield from attempt_named(session, request, deadline, subject, can_recall)
+    return (yield from session.send(request, outcome, deadline)).document if isinstance(outcome, Unsettled) else outcome
+
+
+def attempt_named(session: Session, request: Request, deadline: float, subject: str | None, can_recall: bool) -> Plan[Outcome]:
+    """Makes a first attempt with a named write id, and raises the error of a failed condition.
+
+    If the gateway declines the attempt, the next calls of the `subject` skip theirs.
+    """
+    body = request.body if isinstance(request.body, bytes) else encode(request.body or {})
+    if not (write_id := session.write_ids.make(session.runtime.now(), is_named=True)):
+        return Unsettled(may_have_applied=False)
+    outcome = yield from _attempt(
+        session, session.preferred, request.path, body, write_id, deadline, request.wait > 0, can_recall, subject is not None
+    )
+    if isinstance(outcome, Unsettled):
+        _raise_failed_condition(request, outcome)
+        if subject and outcome.problem.get("code") == "unavailable":
+            session.write_ids.skip(subject, session.runtime.now())
+    return outcome
+
+
+def _raise_failed_condition(request: Request, outcome: Unsettled) -> None:
+    """Raises the error that the request would get if it were sent alone with an idempotency key."""
+    problem = outcome.problem
+    if outcome.may_have_applied or problem.get("code") not in FAILED_CONDITIONS:
+        return
+    if is_entry := problem["code"] == "precondition_failed":
+        problem = _PRECONDITION_FAILED | {name: member for name, member in problem.items() if name != "key"}
+    error = error_of(412 if is_entry else 409, problem)
+    error.args = (f"{request.method} {request.path}: {error}",)
+    raise error
+
+
+def _send_alone(session: Session, request: Request, is_retry_id: Callable[[object], bool] = is_write_id) -> Plan[Document]:
     key = request.idempotency_key
-    earlier = Unsettled(may_have_applied=True, retry_id=exact(key)) if key and is_write_id(key) else None
+    earlier = Unsettled(may_have_applied=True, retry_id=exact(key)) if key and is_retry_id(key) else None
     return (yield from session.send(request, earlier)).document
 
 
@@ -118,7 +182,7 @@ def _perform(
         is_small = len(entry) <= BATCH_BYTES_MAX
         if is_small and batcher.enter(call):
             outcome = yield Await(call.promise)
-        elif route.has_write_id and (write_id := session.write_ids.make(now)):
+        elif route.has_write_id and (write_id := session.write_ids.make(now, route.is_named)):
             body = route.body([entry])
             whole = yield from _attempt(session, session.preferred, route.path, body, write_id, call.deadline, is_small)
             (outcome,) = _split(route, [call], whole, write_id)
@@ -126,6 +190,8 @@ def _perform(
             return outcome
         if isinstance(outcome, StormoError):
             raise outcome
+        if outcome and route.is_named:
+            _raise_failed_condition(alone(), outcome)
         return (yield from session.send(alone(), outcome, call.deadline)).document
     finally:
         batcher.leave(call)
@@ -138,19 +204,27 @@ def _make_batcher(session: Session, name: tuple[Route, int]) -> Batcher:
 
 
 def _attempt(
-    session: Session, gateway: int, path: str, body: bytes, write_id: str | None, deadline: float, has_priority: bool
+    session: Session,
+    gateway: int,
+    path: str,
+    body: bytes,
+    write_id: str | None,
+    deadline: float,
+    has_priority: bool,
+    can_recall: bool = True,
+    may_be_declined: bool = False,
 ) -> Plan[Outcome]:
     """Makes the first attempt at a write, and asks the same gateway for its response if that is lost."""
     target = f"{path}?first={write_id}" if write_id else path
-    outcome = yield from session.attempt(gateway, target, body, deadline - session.runtime.now(), has_priority)
+    outcome = yield from session.attempt(gateway, target, body, deadline - session.runtime.now(), has_priority, None, may_be_declined)
     if not isinstance(outcome, Unsettled) or not write_id:
         return outcome
     if refuses_parameter(outcome.problem, "first"):
-        session.write_ids.forget(session.runtime.now())
+        session.write_ids.record_refusal(write_id, session.runtime.now())
     if not outcome.may_have_applied:
         # A gateway also refuses an id that was too long on its way, which is no reason to wait.
         return replace(outcome, outage=None) if outcome.problem.get("code") == "unavailable" else outcome
-    if not is_problem(outcome.problem):
+    if can_recall and not is_problem(outcome.problem):
         with suppress(ClientClosed):
             if remembered := (yield from _recall(session, gateway, f"{path}?recall={write_id}", body, deadline, has_priority)):
                 return remembered
@@ -240,7 +314,7 @@ def _write(session: Session, gateway: int, route: Route, calls: list[Call], dead
             if isinstance(health, Unsettled) and is_silent:
                 return [replace(health, may_have_applied=False)] * len(calls)
             calls[:] = [call for call in calls if call.is_awaited]
-        if not calls or not (write_id := session.write_ids.make(now())):
+        if not calls or not (write_id := session.write_ids.make(now(), route.is_named)):
             return [Unsettled(may_have_applied=False)] * len(calls)
     try:
         whole = yield from _attempt(

@@ -1,6 +1,6 @@
 """Write ids, which let a write be retried safely although its first attempt stores no response.
 
-See docs/internals/clients.md.
+A named id (`w2`) does the same for conditional writes, locks and delayed records. See docs/internals/clients.md.
 """
 
 import math
@@ -11,17 +11,25 @@ from ._documents import Document
 
 # The seconds for which the cluster's time, or its absence, is relied on.
 TIME_AGE_MAX = 300.0
+# The seconds for which a subject gets no named id after one was of no use.
+SKIP_SECONDS = 1.0
+# Beyond this number of skipped subjects, all are forgotten.
+SKIPPED_MAX = 1024
 
 _TIME = re.compile(r"[0-9a-fA-F]{16}")
-_WRITE_ID = re.compile(r"w1\.[0-9a-fA-F]{16}\.[0-9]+\.[0-9a-f]{32}(\.[0-9]+){0,2}")
+_WRITE_ID = re.compile(r"w[12]\.[0-9a-fA-F]{16}\.[0-9]+\.[0-9a-f]{32}(\.[0-9]+){0,2}")
 
 
 def is_write_id(key: object) -> bool:
     return isinstance(key, str) and _WRITE_ID.fullmatch(key) is not None
 
 
+def is_named_id(key: object) -> bool:
+    return isinstance(key, str) and key.startswith("w2.") and is_write_id(key)
+
+
 def refuses_parameter(problem: Document, name: str) -> bool:
-    """Whether the problem is that of a gateway before 0.4.0, which knows neither `first` nor `retry`."""
+    """Whether the gateway cannot take the write id. Those before 0.4.0 take none, and those up to 0.7.0 no named one."""
     errors = problem.get("errors")
     return isinstance(errors, list) and any(isinstance(error, dict) and error.get("field") == name for error in errors)
 
@@ -30,13 +38,29 @@ class WriteIds:
     def __init__(self) -> None:
         # The last `Stormo-Time` and its arrival, in one field so that threads see a matching pair.
         self._last: tuple[str | None, float] = (None, -math.inf)
+        self._named_refused_at = -math.inf
+        # When each subject, such as a busy lock, gets named ids again.
+        self._skipped_until: dict[str | None, float] = {}
 
     def observe(self, time: str | None, now: float) -> None:
         if time or self.is_outdated(now):
             self._last = (time, now)
 
-    def forget(self, now: float) -> None:
-        self._last = (None, now)
+    def record_refusal(self, write_id: str, now: float) -> None:
+        """Suspends the ids of a kind that a gateway cannot take. Named ids need all that plain ones need."""
+        if is_named_id(write_id):
+            self._named_refused_at = now
+        else:
+            self._last = (None, now)
+
+    def skip(self, subject: str, now: float) -> None:
+        if len(self._skipped_until) >= SKIPPED_MAX:
+            self._skipped_until.clear()
+        self._skipped_until[subject] = now + SKIP_SECONDS
+
+    def can_name(self, now: float, subject: str | None = None) -> bool:
+        has_time = self._last[0] is not None and not self.is_outdated(now)
+        return has_time and now - self._named_refused_at > TIME_AGE_MAX and now >= self._skipped_until.get(subject, now)
 
     def is_outdated(self, now: float) -> bool:
         return now - self._last[1] > TIME_AGE_MAX
@@ -44,8 +68,8 @@ class WriteIds:
     def are_unsupported(self, now: float) -> bool:
         return self._last[0] is None and not self.is_outdated(now)
 
-    def make(self, now: float) -> str | None:
+    def make(self, now: float, is_named: bool = False) -> str | None:
         time, arrived_at = self._last
-        if time is None or now - arrived_at > TIME_AGE_MAX or not _TIME.fullmatch(time):
+        if time is None or now - arrived_at > TIME_AGE_MAX or not _TIME.fullmatch(time) or (is_named and not self.can_name(now)):
             return None
-        return f"w1.{time}.{max(0, int((now - arrived_at) * 1000))}.{os.urandom(16).hex()}"
+        return f"{'w2' if is_named else 'w1'}.{time}.{max(0, int((now - arrived_at) * 1000))}.{os.urandom(16).hex()}"
