@@ -1,6 +1,9 @@
+import { Unsettled } from "./attempts.ts";
 import { isRefusal, LockHeld, LockLost, Unavailable } from "./errors.ts";
 import { defaultOwner } from "./host.ts";
-import { type Abortable, CLEANUP_MAX, type Connected, POLL_MAX, type Session, type Timed } from "./session.ts";
+import { type Document, stringify } from "./json.ts";
+import { type Abortable, CLEANUP_MAX, type Connected, POLL_MAX, type Request, type Session, type Timed } from "./session.ts";
+import { attemptNamed } from "./sharing.ts";
 import { type ServerEvent, subscribe } from "./streams.ts";
 import { now, PAUSE_MAX, sleep } from "./time.ts";
 
@@ -132,27 +135,49 @@ class Lease implements Lock {
   }
 }
 
+/** A first attempt with a named write id never queues, so a busy lock skips it. */
+async function requestLease(
+  session: Session,
+  request: Request & { body: string; wait: number },
+  subject: string,
+  isNamed: boolean,
+): Promise<Document> {
+  const deadline = now() + request.wait + session.timeLeft(now());
+  const first = isNamed ? await attemptNamed(session, request, deadline, { subject, canRecall: false }) : undefined;
+  if (first && !(first instanceof Unsettled)) return first;
+  const granted = (await session.send(request, first, deadline)).document;
+  if (granted.waited_ms > 0) session.writeIds.skip(subject, now());
+  return granted;
+}
+
 function acquire(session: Session, name: string, options: LockOptions): Promise<Lease> {
   const { ttl = 30, owner = defaultOwner(), signal } = options;
   const until = now() + Number(options.wait ?? Infinity);
   // Carries the waiter's rank from each request to the next, also across outages.
   let place: number | undefined;
+  let hasAsked = false;
+  const subject = `lock ${name}`;
 
   async function attempt(): Promise<Lease> {
     for (;;) {
       const sentAt = now();
       const wait = Math.min(POLL_MAX, Math.max(0, until - sentAt));
-      const body = { name, owner, ttl_sec: ttl, wait_ms: Math.ceil(wait * 1000), place };
+      const body = stringify({ name, owner, ttl_sec: ttl, wait_ms: Math.ceil(wait * 1000), place });
+      const request = { method: "POST", path: "/lock/acquire", safety: "keyed", body, wait, signal } as const;
+      const isNamed = !hasAsked && session.canName(subject);
+      hasAsked = true;
       try {
-        const granted = await session.call("POST", "/lock/acquire", "keyed", { body, wait, signal });
+        const granted = await requestLease(session, request, subject, isNamed);
         const lease = new Lease(session, name, granted.token, ttl, sentAt + (granted.waited_ms ?? 0) / 1000);
         if (await lease.confirm()) return lease;
         await lease.release();
         if (now() >= until) throw new Unavailable(`the lease of lock "${name}" ended unconfirmed: its ttl may be too short`);
       } catch (error) {
-        if (!(error instanceof LockHeld) || now() >= until) throw error;
+        if (!(error instanceof LockHeld)) throw error;
+        session.writeIds.skip(subject, now());
+        if (now() >= until) throw error;
         place = error.problem.place ?? place;
-        await session.pause(Math.min(until, sentAt + PAUSE_MAX) - now(), signal);
+        if (!isNamed) await session.pause(Math.min(until, sentAt + PAUSE_MAX) - now(), signal);
       }
     }
   }

@@ -6,13 +6,15 @@ import os
 import socket
 from collections.abc import Callable
 from contextlib import suppress
+from dataclasses import dataclass, field
 from functools import partial
 from typing import Any, Generic, TypeVar
 
 from ._documents import Document, present
 from ._effects import Closing, Emit, Plan, Signal, Source, Wait
 from ._errors import ClientClosed, LockHeld, LockLost, StormoError, Unavailable
-from ._session import CLEANUP_MAX, PAUSE_MAX, POLL_MAX, Request, Safety, Session, log
+from ._session import CLEANUP_MAX, PAUSE_MAX, POLL_MAX, Request, Safety, Session, Unsettled, log
+from ._sharing import attempt_named
 from ._streams import ServerEvent, subscribe
 
 E = TypeVar("E", bound=Signal)
@@ -139,19 +141,46 @@ class _Lease:
         return was_held
 
 
-def _acquire(session: Session, name: str, owner: str, ttl: float, until: float, place: Document) -> Plan[_Lease]:
-    """`place` carries the waiter's rank from each request to the next, also across outages."""
+@dataclass(slots=True)
+class _Waiter:
+    """The state that a call carries from each request to the next, also across outages."""
+
+    # The member that holds the waiter's rank.
+    place: Document = field(default_factory=dict)
+    has_asked: bool = False
+
+
+def _request_lease(session: Session, request: Request, subject: str, is_named: bool) -> Plan[Document]:
+    """A first attempt with a named write id never queues, so a busy lock skips it."""
+    now = session.runtime.now
+    deadline = now() + request.wait + session.time_left(now())
+    first = (yield from attempt_named(session, request, deadline, subject, can_recall=False)) if is_named else None
+    if not isinstance(first, Unsettled | None):
+        return first
+    granted = (yield from session.send(request, first, deadline)).document
+    if granted.get("waited_ms", 0) > 0:
+        session.write_ids.skip(subject, now())
+    return granted
+
+
+def _acquire(session: Session, name: str, owner: str, ttl: float, until: float, waiter: _Waiter) -> Plan[_Lease]:
+    subject = f"lock {name}"
     while True:
         sent_at = session.runtime.now()
         wait = min(POLL_MAX, max(0, until - sent_at))
-        body = {"name": name, "owner": owner, "ttl_sec": ttl, "wait_ms": math.ceil(wait * 1000), **place}
+        body = {"name": name, "owner": owner, "ttl_sec": ttl, "wait_ms": math.ceil(wait * 1000), **waiter.place}
+        request = Request("POST", "/lock/acquire", Safety.KEYED, body, wait=wait)
+        is_named = not waiter.has_asked and session.write_ids.can_name(sent_at, subject)
+        waiter.has_asked = True
         try:
-            document = yield from session.call(Request("POST", "/lock/acquire", Safety.KEYED, body, wait=wait))
+            document = yield from _request_lease(session, request, subject, is_named)
         except LockHeld as held:
-            place.update(present(place=held.problem.get("place")))
+            session.write_ids.skip(subject, session.runtime.now())
+            waiter.place.update(present(place=held.problem.get("place")))
             if session.runtime.now() >= until:
                 raise
-            yield Wait(max(0, min(until, sent_at + PAUSE_MAX) - session.runtime.now()))
+            if not is_named:
+                yield Wait(max(0, min(until, sent_at + PAUSE_MAX) - session.runtime.now()))
             continue
         lease = _Lease(session, name, document["token"], ttl, sent_at + document.get("waited_ms", 0) / 1000)
         # After a failover the response may be a replay, and older than the lease.
@@ -180,7 +209,7 @@ def lock(
         raise TypeError("on_lost must be a plain function; a coroutine can await the lock's `lost.wait()`")
     until = math.inf if wait is None else session.runtime.now() + wait
     holder = f"{socket.gethostname()}:{os.getpid()}" if owner is None else owner
-    lease = yield from session.outlast(f"the lock {name!r}", partial(_acquire, session, name, holder, ttl, until, {}), until)
+    lease = yield from session.outlast(f"the lock {name!r}", partial(_acquire, session, name, holder, ttl, until, _Waiter()), until)
     try:
         session.runtime.spawn(lease.keep_renewing(on_lost))
         session.runtime.spawn(lease.watch_expiry(on_lost))
