@@ -1,9 +1,18 @@
 // Records that are appended later: once, or at the times of a cron expression.
 
 import { isRefusal, OutcomeUnknown } from "./errors.ts";
-import type { Document, Value } from "./json.ts";
+import { type Document, stringify, type Value } from "./json.ts";
 import type { Connected, Keyed, Timed } from "./session.ts";
-import { type Content, contentOf, type NewRecord, recordDocument, type RecordOptions, sendRecords, topicPath } from "./topics.ts";
+import { writeNamed } from "./sharing.ts";
+import {
+  type Content,
+  contentOf,
+  type NewRecord,
+  publishRequest,
+  recordDocument,
+  type RecordOptions,
+  topicPath,
+} from "./topics.ts";
 import { segment } from "./values.ts";
 
 export interface Timing {
@@ -73,7 +82,13 @@ export async function publishManyLater(
     }
     return timedDocument(record);
   });
-  return (await sendRecords(this.session.limited(options), topic, documents, options)).map(scheduledOf);
+  const session = this.session.limited(options);
+  if (documents.length === 0) return [];
+  const request = publishRequest(topic, documents.map(stringify).join(","), options);
+  // The gateway derives the record's id and time from a named write id.
+  const isEligible = documents.length === 1 && typeof documents[0].delay_sec === "number" && typeof documents[0].id !== "string";
+  const { offsets } = await writeNamed(session, request, { subject: "delayed records", canRecall: false }, isEligible);
+  return offsets.map(scheduledOf);
 }
 
 /** Yields a topic's waiting records, the earliest first. */

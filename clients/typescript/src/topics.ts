@@ -1,7 +1,7 @@
 import { BATCH_CHARACTERS_MAX } from "./batching.ts";
 import { RecordsLost } from "./errors.ts";
 import { type Document, stringify, type Value } from "./json.ts";
-import type { Abortable, Connected, Keyed, Request, Session, Timed } from "./session.ts";
+import type { Abortable, Connected, Keyed, Request, Timed } from "./session.ts";
 import { appendRecord, writeAlone } from "./sharing.ts";
 import { type ServerEvent, subscribe } from "./streams.ts";
 import { fromBase64, segment, type Stored, storedOf, textOrBytes, toBase64, valueMember } from "./values.ts";
@@ -96,14 +96,7 @@ export function topicPath(topic: string): string {
   return `/topics/${segment(topic)}`;
 }
 
-/** Returns the response's entry for each record. */
-export async function sendRecords(session: Session, topic: string, records: Document[], options: Keyed): Promise<Document[]> {
-  if (records.length === 0) return [];
-  const request = { body: { records }, idempotencyKey: options.idempotencyKey };
-  return (await session.call("POST", `${topicPath(topic)}/records`, "keyed", request)).offsets;
-}
-
-function publishRequest(topic: string, entries: string, { idempotencyKey }: Keyed): Request & { body: string } {
+export function publishRequest(topic: string, entries: string, { idempotencyKey }: Keyed): Request & { body: string } {
   return {
     method: "POST",
     path: `${topicPath(topic)}/records`,

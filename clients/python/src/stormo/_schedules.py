@@ -7,10 +7,11 @@ from functools import cached_property
 from typing import Any, Literal
 
 from ._checks import RECORD_DELAY, check_choice, check_seconds
-from ._documents import Document, parse_time, present, segment
+from ._documents import Document, encode, parse_time, present, segment
 from ._effects import Plan, Source
 from ._errors import NotFound, OutcomeUnknown
 from ._session import IdempotencyKey, Request, Safety, Session
+from ._sharing import write_named
 from ._topics import Headers, NewRecord, content_fields, record_document, record_value, topic_path
 
 
@@ -94,11 +95,14 @@ def publish_many_later(
 ) -> Plan[list[Scheduled]]:
     """Stores records of up to 1 MiB in all, each with its own time."""
     session = session.limited(timeout)
-    body = {"records": [_delayed_document(record) for record in records]}
-    if not body["records"]:
+    if not (documents := [_delayed_document(record) for record in records]):
         return []
+    body = encode({"records": documents})
     request = Request("POST", f"{topic_path(topic)}/records", Safety.KEYED, body, idempotency_key=idempotency_key)
-    return [Scheduled(entry["id"], parse_time(entry["deliver_at"])) for entry in (yield from session.call(request))["offsets"]]
+    # The gateway derives the record's id and time from a named write id.
+    is_eligible = len(documents) == 1 and "delay_sec" in documents[0] and "id" not in documents[0]
+    stored = yield from write_named(session, request, is_eligible=is_eligible, subject="delayed records")
+    return [Scheduled(entry["id"], parse_time(entry["deliver_at"])) for entry in stored["offsets"]]
 
 
 def _delayed_document(record: DelayedRecord) -> Document:
