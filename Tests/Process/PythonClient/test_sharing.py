@@ -88,7 +88,7 @@ def test_ten_thousand_calls_at_once_use_few_connections(client, proxy):
 
 def test_calls_that_cannot_share_wait_for_a_connection_and_let_renewals_pass(connect, proxy):
     client = connect(timeout=60)
-    proxy.rule = lambda seen: (seen.target.startswith("/kv/touch") or proxy.released.wait()) and (200, {}, b'{"value":1}')
+    proxy.rule = lambda seen: (seen.target.startswith("/kv/touch") or proxy.released.wait()) and (200, {}, b'{"writes":[{"value":1}]}')
     burst = client.start([call("increment", "k")] * 290)
     eventually(lambda: len(proxy.seen) >= 256)
     assert client.one("touch", "k", 5).raises is None

@@ -1,6 +1,7 @@
+import { Unsettled } from "./attempts.ts";
 import { errorOf, isRefusal, Refused, type StormoError, Unavailable } from "./errors.ts";
 import { type Document, parse, stringify, type Value } from "./json.ts";
-import { checkHeader, CONFLICTS_SHARE, type Connected, type Keyed, type Session, type Timed } from "./session.ts";
+import { checkHeader, CONFLICTS_SHARE, type Connected, type Keyed, type Request, type Session, type Timed } from "./session.ts";
 import { readKey, writeAlone, writeKey, writeKeyConditionally, writeNamed } from "./sharing.ts";
 import { backoff, now } from "./time.ts";
 import { listOf, optionalTime, segment, type Stored, storedOf, valueMember } from "./values.ts";
@@ -9,8 +10,10 @@ import { listOf, optionalTime, segment, type Stored, storedOf, valueMember } fro
 const KEYS_PER_READ = 300;
 /** The version of a write that another one replaced at once. As `ifVersion` it matches no key. */
 const SUPERSEDED = "superseded";
-/** The causes of a 503 that stop a transaction, but perhaps not a conditional put. */
+/** The causes of a 503 that stop a transaction, but perhaps not the write of one key. */
 const TRANSACTION_OBSTACLES = ["upgrade_required", "read_only", "contended"];
+/** Marks the key of an increment that was sent as a transaction. `POST /kv/increment` has separate keys, and would count it again. */
+const INCREMENT_KEY_PREFIX = "stormo-increment.";
 
 export interface Entry<T = Value> extends Stored<T> {
   key: string;
@@ -174,6 +177,10 @@ export async function update<T = Value>(
   }
 }
 
+function isObstacle(error: unknown): boolean {
+  return error instanceof Unavailable && TRANSACTION_OBSTACLES.includes(error.code ?? "");
+}
+
 /** Prefers a transaction, whose outcome is known even if its gateway dies. A conditional put reports any lasting error. */
 async function replace(session: Session, write: Put, deadline: number): Promise<void> {
   const check = write.ifAbsent ? { key: write.put, absent: true } : { key: write.put, version: write.ifVersion };
@@ -182,9 +189,8 @@ async function replace(session: Session, write: Put, deadline: number): Promise<
     await session.call("POST", "/txn", "keyed", { body, givesUpOn: TRANSACTION_OBSTACLES });
     return;
   } catch (error) {
-    const isObstacle = error instanceof Unavailable && TRANSACTION_OBSTACLES.includes(error.code ?? "");
     const isOutdated = isRefusal(error, "transaction_refused") && now() < deadline;
-    if (isOutdated || !(error instanceof Refused || isObstacle)) throw error;
+    if (isOutdated || !(error instanceof Refused || isObstacle(error))) throw error;
   }
   await put.call({ session }, write.put, write.value, write);
 }
@@ -196,10 +202,42 @@ export async function increment(
   by: number | bigint = 1,
   { ttl, idempotencyKey, timeout }: { ttl?: number } & Keyed & Timed = {},
 ): Promise<number | bigint> {
-  return parse(
-    (await this.session.limited({ timeout }).call("POST", "/kv/increment", "keyed", { body: { key, by, ttl }, idempotencyKey }))
-      .value,
-  );
+  const session = this.session.limited({ timeout });
+  const deadline = now() + session.timeLeft(now());
+  if (idempotencyKey === undefined || (typeof idempotencyKey === "string" && idempotencyKey.startsWith(INCREMENT_KEY_PREFIX))) {
+    const sum = await incrementInTransaction(session, { key, increment: by, ttl }, idempotencyKey, deadline);
+    if (sum !== undefined) return sum;
+  }
+  const request: Request = { method: "POST", path: "/kv/increment", safety: "keyed", body: { key, by, ttl }, idempotencyKey };
+  return parse((await session.send(request, undefined, deadline)).document.value);
+}
+
+/**
+ * Any gateway can tell a transaction's outcome. Returns nothing if it has not acted, and never will.
+ * A given key stems from an unknown outcome, so only a refusal that also holds for that attempt returns nothing.
+ */
+async function incrementInTransaction(
+  session: Session,
+  write: Document,
+  given: string | undefined,
+  deadline: number,
+): Promise<number | bigint | undefined> {
+  const request: Request = {
+    method: "POST",
+    path: "/txn",
+    safety: "keyed",
+    body: { writes: [write] },
+    idempotencyKey: given,
+    givesUpOn: TRANSACTION_OBSTACLES,
+    keyPrefix: INCREMENT_KEY_PREFIX,
+  };
+  try {
+    const earlier = given ? new Unsettled({ mayHaveApplied: true }) : undefined;
+    return (await session.send(request, earlier, deadline)).document.writes[0].value;
+  } catch (error) {
+    if (isObstacle(error) || (error instanceof Refused && error.code !== "idempotency_key_reused")) return undefined;
+    throw error;
+  }
 }
 
 /** Lets a key expire `ttl` seconds from now, or never. The version changes. Throws NotFound if the key is gone. */

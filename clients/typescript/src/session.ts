@@ -67,6 +67,8 @@ export interface Request extends Keyed, Abortable {
   givesUpOn?: string[];
   /** Whether it keeps something from expiring, and so must not wait for a connection behind other calls. */
   isRenewal?: boolean;
+  /** Begins each generated key, so that a call can recognise the key when its caller passes it back. */
+  keyPrefix?: string;
 }
 
 export interface AttemptOptions extends Abortable {
@@ -100,12 +102,12 @@ function baseUrl(address: string): string {
   return new URL(address).href.replace(/\/+$/, "");
 }
 
-function generateKey(): string {
-  return crypto.getRandomValues(new Uint32Array(4)).join("-");
+function generateKey(prefix = ""): string {
+  return prefix + crypto.getRandomValues(new Uint32Array(4)).join("-");
 }
 
 /** Any Idempotency-Scope tells a balancer not to repeat the request, which would hide a lost attempt from the client. */
-function idempotencyHeaders({ safety, idempotencyKey: key }: Request): HeaderValues | undefined {
+function idempotencyHeaders({ safety, idempotencyKey: key, keyPrefix }: Request): HeaderValues | undefined {
   if (safety === "read") return undefined;
   if (safety === "repeatable" || key === false) return { "Idempotency-Scope": "caller" };
   if (typeof key === "string") return { "Idempotency-Key": checkHeader("idempotencyKey", key), "Idempotency-Scope": "caller" };
@@ -113,7 +115,7 @@ function idempotencyHeaders({ safety, idempotencyKey: key }: Request): HeaderVal
     throw new TypeError(`idempotencyKey must be a string, false for no key, or undefined for a generated one; found ${key}`);
   }
   // A generated key is never used after a response, so the gateway may store that response later, and stores refusals too.
-  return { "Idempotency-Key": generateKey(), "Idempotency-Scope": "retries" };
+  return { "Idempotency-Key": generateKey(keyPrefix), "Idempotency-Scope": "retries" };
 }
 
 function targetOf({ path, query }: Request): string {
@@ -310,7 +312,7 @@ export class Session {
         headers = { ...headers, "Idempotency-Scope": "retried" };
         outgoing = { ...outgoing, headers };
       } else if (attempts?.needsFreshKey && headers["Idempotency-Scope"] === "retries") {
-        attempts.key = generateKey();
+        attempts.key = generateKey(request.keyPrefix);
         headers = { ...headers, "Idempotency-Key": attempts.key };
         outgoing = { ...outgoing, headers };
       }

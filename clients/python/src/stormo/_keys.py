@@ -23,14 +23,16 @@ from ._documents import (
 )
 from ._effects import Plan, Source, Wait
 from ._errors import Conflict, NotFound, Refused, StormoError, Unavailable, error_of
-from ._session import CONFLICTS_SHARE, IdempotencyKey, Request, Safety, Session, check_header, pause
+from ._session import CONFLICTS_SHARE, IdempotencyKey, Request, Safety, Session, Unsettled, check_header, pause
 
 # This many keys fit into a body of 1 MiB even if each has 512 bytes that all need escapes.
 KEYS_PER_READ = 300
 # The version of a write that another one replaced at once. It matches no key, whereas `if_version=None` would match all.
 SUPERSEDED = "superseded"
-# The causes of a 503 that stop a transaction, but perhaps not a conditional put.
+# The causes of a 503 that stop a transaction, but perhaps not the write of one key.
 TRANSACTION_OBSTACLES = ("upgrade_required", "read_only", "contended")
+# Marks the key of an increment that was sent as a transaction. `POST /kv/increment` has separate keys, and would count it again.
+INCREMENT_KEY_PREFIX = "stormo-increment."
 
 
 @dataclass(frozen=True)
@@ -251,9 +253,40 @@ def increment(
 ) -> Plan[int]:
     """Adds to a signed 64-bit integer and returns the sum. A missing key counts as 0, and only then does `ttl` apply."""
     session = session.limited(timeout)
-    body = present(key=key, by=by, ttl=ttl)
-    document = yield from session.call(Request("POST", "/kv/increment", Safety.KEYED, body, idempotency_key=idempotency_key))
-    return int(document["value"])
+    now = session.runtime.now()
+    deadline = now + session.time_left(now)
+    if idempotency_key is None or (isinstance(idempotency_key, str) and idempotency_key.startswith(INCREMENT_KEY_PREFIX)):
+        write = present(key=key, increment=1 if by is None else by, ttl=ttl)
+        if (total := (yield from _increment_in_transaction(session, write, idempotency_key, deadline))) is not None:
+            return total
+    request = Request("POST", "/kv/increment", Safety.KEYED, present(key=key, by=by, ttl=ttl), idempotency_key=idempotency_key)
+    return int((yield from session.send(request, None, deadline)).document["value"])
+
+
+def _increment_in_transaction(session: Session, write: Document, given: str | None, deadline: float) -> Plan[int | None]:
+    """Any gateway can tell a transaction's outcome. Returns None if it has not acted, and never will.
+
+    A given key stems from an unknown outcome, so only a refusal that also holds for that attempt returns None.
+    """
+    request = Request(
+        "POST",
+        "/txn",
+        Safety.KEYED,
+        {"writes": [write]},
+        idempotency_key=given,
+        gives_up_on=TRANSACTION_OBSTACLES,
+        key_prefix=INCREMENT_KEY_PREFIX,
+    )
+    try:
+        reply = yield from session.send(request, Unsettled(may_have_applied=True) if given else None, deadline)
+        return int(reply.document["writes"][0]["value"])
+    except Refused as error:
+        if error.code == "idempotency_key_reused":
+            raise
+    except Unavailable as error:
+        if error.code not in TRANSACTION_OBSTACLES:
+            raise
+    return None
 
 
 def touch(session: Session, key: str, ttl: float | None, *, timeout: float | None = None) -> Plan[None]:

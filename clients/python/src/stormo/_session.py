@@ -85,6 +85,8 @@ class Request:
     gives_up_on: tuple[str, ...] = ()
     # Whether it keeps something from expiring, and so must not wait for a connection behind other calls.
     is_renewal: bool = False
+    # Begins each generated key, so that a call can recognise the key when its caller passes it back.
+    key_prefix: str = ""
 
 
 @dataclass(slots=True)
@@ -230,7 +232,7 @@ class Session:
         retry_id = earlier.retry_id if earlier else None
         headers = {**(self._headers if request.body is None else self._json_headers), **request.headers}
         if request.safety is not Safety.READ and not retry_id:
-            headers |= _idempotency_headers(request.idempotency_key if request.safety is Safety.KEYED else False)
+            headers |= _idempotency_headers(request.idempotency_key if request.safety is Safety.KEYED else False, request.key_prefix)
         key = retry_id or headers.get("Idempotency-Key")
         body = encode(request.body) if isinstance(request.body, dict) else request.body
         target = f"{request.path}?retry={retry_id}" if retry_id else _target(request)
@@ -254,7 +256,7 @@ class Session:
                     if attempts.is_unknown and headers.get("Idempotency-Scope") == "retries":
                         headers = {**headers, "Idempotency-Scope": "retried"}
                     elif attempts.needs_fresh_key and headers.get("Idempotency-Scope") == "retries":
-                        headers = headers | _idempotency_headers(None)
+                        headers = headers | _idempotency_headers(None, request.key_prefix)
                         attempts.key = headers["Idempotency-Key"]
                     # The body of a keyed request must not change, so only a read's wait can shrink to what is left of it.
                     if wait and request.safety is Safety.READ:
@@ -516,11 +518,11 @@ def _patience(timeout: float, left: float) -> float:
     return max(PAUSE_MIN, min(ATTEMPT_MAX, timeout / 2, left))
 
 
-def _idempotency_headers(key: IdempotencyKey) -> dict[str, str]:
+def _idempotency_headers(key: IdempotencyKey, prefix: str) -> dict[str, str]:
     """Any Idempotency-Scope tells a balancer not to repeat the request, which would hide a lost attempt from the client."""
     if key is None:
         # A generated key is never used after a response, so the gateway may store that response later, and stores refusals too.
-        return {"Idempotency-Key": os.urandom(16).hex(), "Idempotency-Scope": "retries"}
+        return {"Idempotency-Key": prefix + os.urandom(16).hex(), "Idempotency-Scope": "retries"}
     if key is False:
         return {"Idempotency-Scope": "caller"}
     if not isinstance(key, str):
