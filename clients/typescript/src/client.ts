@@ -121,7 +121,7 @@ export class Client implements Pick<Operations, keyof Operations & keyof Client>
   }
 
   async transactWith(...args: Parameters<typeof transactions.transactWith>): ReturnType<typeof transactions.transactWith> {
-    checkIfOptions("transactWith", args[2], rules.timed);
+    checkIfOptions("transactWith", args[2], rules.transactWith);
     return await traceCall(this, "transactWith", transactions.transactWith, args);
   }
 

@@ -32,6 +32,6 @@ export type {
   TopicOptions,
   TopicRecord,
 } from "./topics.ts";
-export type { Cancel, Changes, Check, Committed, Increment, Publish } from "./transactions.ts";
+export type { Cancel, Changes, Check, CommitOptions, Committed, Increment, Publish } from "./transactions.ts";
 export type { KeyEvent } from "./watches.ts";
 export type { ConsumeOptions, WorkOptions } from "./workers.ts";

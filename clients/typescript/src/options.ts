@@ -91,6 +91,7 @@ const jobs = {
 export const work = { ...jobs, concurrency: count(BATCH_MAX) };
 export const consume = { ...jobs, batch: count(BATCH_MAX), maxPerKey };
 
+export const transactWith = { waitForRecords: flag, ...timed };
 export const transactionRecord = { ...delayedRecord, topic: text, versionOf: text };
 export const cancel = { topic: text, id: text };
 export const amount = ofType("number", "bigint");

@@ -45,11 +45,16 @@ export interface Changes {
   cancels?: readonly Cancel[];
 }
 
+export interface CommitOptions {
+  /** With false the call may return right after the commit, and the records reach their topics later. Default: true. */
+  waitForRecords?: boolean;
+}
+
 export interface Committed {
   reads: (Entry | null)[];
   /** A deletion has no `version`, and only an increment has a `value`: its sum. */
   writes: { key: string; version: string | null; value: number | bigint | null }[];
-  /** Whether an unavailable partition gets its records later. */
+  /** Whether a partition gets its records later. */
   pending: boolean;
 }
 
@@ -79,13 +84,14 @@ function anyWriteDocument(write: Put | Delete | Increment): Document {
  */
 export function transact(
   this: Connected,
-  transaction: Changes & Keyed & Timed & { reads?: readonly string[] },
+  transaction: Changes & CommitOptions & Keyed & Timed & { reads?: readonly string[] },
 ): Promise<Committed> {
-  const { checks = [], reads = [], writes = [], records = [], acks = [], cancels = [], idempotencyKey, timeout, ...unknown } =
-    transaction;
+  const { waitForRecords, idempotencyKey, timeout, ...parts } = transaction;
+  const { checks = [], reads = [], writes = [], records = [], acks = [], cancels = [], ...unknown } = parts;
   return Delivery.acknowledgeBy(async () => {
     // A misspelt part would let the rest commit without it.
     if (Object.keys(unknown).length > 0) throw new TypeError(`a transaction has no part "${Object.keys(unknown)[0]}"`);
+    if (waitForRecords !== undefined) rules.transactWith.waitForRecords("waitForRecords", waitForRecords);
     checkEach("checks", checks, rules.ofCheck);
     checkEach("writes", writes, rules.ofWrite);
     checkEach("records", records, () => rules.transactionRecord);
@@ -100,7 +106,8 @@ export function transact(
       cancels: cancels.length > 0 ? cancels.map(({ topic, id }) => ({ topic, id })) : undefined,
     };
     const safety = writes.length + records.length + acks.length + cancels.length > 0 ? "keyed" : "read";
-    const document = await this.session.limited({ timeout }).call("POST", "/txn", safety, { body, idempotencyKey });
+    const headers = safety === "keyed" && waitForRecords === false ? { Prefer: "respond-async" } : undefined;
+    const document = await this.session.limited({ timeout }).call("POST", "/txn", safety, { body, headers, idempotencyKey });
     return {
       reads: document.reads.map((read: Document) => read.absent ? null : entryOf(read)),
       writes: body.writes.map(({ key }, index) => ({ key, version: null, value: null, ...document.writes[index] })),
@@ -118,7 +125,7 @@ export async function transactWith(
   this: Connected,
   keys: readonly string[],
   decide: (...entries: (Entry | null)[]) => Changes | null | Promise<Changes | null>,
-  options?: Timed,
+  options?: CommitOptions & Timed,
 ): Promise<Committed> {
   const session = this.session.limited({ timeout: options?.timeout ?? this.session.timeout });
   const deadline = now() + session.timeout * CONFLICTS_SHARE;
@@ -129,7 +136,8 @@ export async function transactWith(
     const own = changes.checks ?? [];
     const guards = seen.reads.map((entry, index): Check => entry ?? { key: keys[index], absent: true });
     try {
-      return { ...await transact.call({ session }, { ...changes, checks: [...own, ...guards] }), reads: seen.reads };
+      const transaction = { waitForRecords: options?.waitForRecords, ...changes, checks: [...own, ...guards] };
+      return { ...await transact.call({ session }, transaction), reads: seen.reads };
     } catch (error) {
       const failures: Document[] = error instanceof Conflict ? error.problem.failures ?? [] : [];
       const isOutdated = guards.some((_, index) => failures.some(({ entry }) => entry === `checks[${own.length + index}]`));

@@ -105,7 +105,7 @@ class Written:
 
 @dataclass(frozen=True)
 class Committed:
-    """The result of a transaction. `pending` means that an unavailable partition gets its records later."""
+    """The result of a transaction. `pending` means that a partition gets its records later."""
 
     reads: list[Entry | None]
     writes: list[Written]
@@ -121,6 +121,7 @@ def transact(
     records: Iterable[Publish] = (),
     acks: Iterable[Message] = (),
     cancels: Iterable[Cancel] = (),
+    wait_for_records: bool = True,
     idempotency_key: IdempotencyKey = None,
     timeout: float | None = None,
 ) -> Plan[Committed]:
@@ -131,11 +132,15 @@ def transact(
     as further checks, after those in `checks`.
 
     A worker never acknowledges a job in `acks`. Unless a transaction commits or the body rejects it, it is delivered again.
+
+    With `wait_for_records=False` the call may return right after the commit, and the records reach their topics later.
     """
     session = session.limited(timeout)
     writes, acks = list(writes), list(acks)
 
     def commit() -> Plan[Document]:
+        if not isinstance(wait_for_records, bool):
+            raise TypeError(f"wait_for_records must be a bool, not {type(wait_for_records).__name__}")
         body = {
             "checks": [_check_document(check) for check in [*checks, *_conditions(writes)]],
             "reads": _key_list(reads),
@@ -147,7 +152,9 @@ def transact(
         if cancellations := [_cancel_document(cancel) for cancel in cancels]:
             body["cancels"] = cancellations
         if writes or acks or cancellations or body["records"]:
-            return (yield from session.call(Request("POST", "/txn", Safety.KEYED, body, idempotency_key=idempotency_key)))
+            headers = {} if wait_for_records else {"Prefer": "respond-async"}
+            request = Request("POST", "/txn", Safety.KEYED, body, headers=headers, idempotency_key=idempotency_key)
+            return (yield from session.call(request))
         return (yield from session.call(Request("POST", "/txn", Safety.READ, body)))
 
     document = yield from acknowledged_by(commit(), acks)
@@ -160,19 +167,25 @@ def transact(
 
 
 def transact_with(
-    session: Session, keys: Iterable[str], decide: Callable[..., Changes | None], *, timeout: float | None = None
+    session: Session,
+    keys: Iterable[str],
+    decide: Callable[..., Changes | None],
+    *,
+    wait_for_records: bool = True,
+    timeout: float | None = None,
 ) -> Plan[Committed]:
     """Reads keys at one moment, and commits the `Changes` that `decide` returns unless one of the keys has changed meanwhile.
 
     `decide` is a plain function with one argument per key: its `Entry`, or None. It may return None to change nothing. It
     runs again whenever another client wrote first, so it must have no side effects. Raises Conflict if that goes on for
     most of the timeout, or if the changes themselves are refused. The result's `reads` are the last arguments of `decide`.
+    `wait_for_records` is as in `transact`.
     """
     session = session.limited(session.timeout if timeout is None else timeout)
     keys = _key_list(keys)
     deadline = session.runtime.now() + session.timeout * CONFLICTS_SHARE
     for conflicts in itertools.count():
-        seen = yield from transact(session, reads=keys)
+        seen = yield from transact(session, reads=keys, wait_for_records=wait_for_records)
         if (changes := session.call_application(decide, *seen.reads)) is None:
             return seen
         if not isinstance(changes, Changes):
@@ -182,7 +195,13 @@ def transact_with(
         checks += [HasVersion(key, entry.version) if entry else Absent(key) for key, entry in zip(keys, seen.reads, strict=True)]
         try:
             result = yield from transact(
-                session, checks=checks, writes=changes.writes, records=changes.records, acks=changes.acks, cancels=changes.cancels
+                session,
+                checks=checks,
+                writes=changes.writes,
+                records=changes.records,
+                acks=changes.acks,
+                cancels=changes.cancels,
+                wait_for_records=wait_for_records,
             )
             break
         except Conflict as refusal:
