@@ -9,6 +9,7 @@ const report = (id, outcome) => console.log(JSON.stringify([id, outcome]));
 
 for await (const line of createInterface({ input: process.stdin })) {
   for (const [id, method, args, options] of JSON.parse(line)) {
+    if (method === "lock") args.push((lock) => lock.token);
     const given = Object.keys(options).length > 0 ? [...args, options] : args;
     Promise.resolve().then(() => client[method](...given)).then(
       (result) => report(id, { gives: result?.data ? result.value : result }),

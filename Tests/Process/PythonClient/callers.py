@@ -57,7 +57,7 @@ def finish(futures):
 
 
 class Callers:
-    """`start` begins calls at once, and returns a future of each one's outcome."""
+    """`start` begins calls at once, and returns a future of each one's outcome. `lock` returns the token of a released lock."""
 
     def run(self, calls):
         return finish(self.start(calls))
@@ -79,6 +79,9 @@ class Threads(Callers):
     def _perform(self, begun, method, args, options):
         begun.wait()
         try:
+            if method == "lock":
+                with self._client.lock(*args, **options) as lock:
+                    return Outcome(lock.token)
             return outcome_of(getattr(self._client, method)(*args, **options))
         except stormo.StormoError as error:
             return outcome_of(error)
@@ -102,6 +105,9 @@ class Tasks(Callers):
 
     async def _perform(self, method, args, options):
         try:
+            if method == "lock":
+                async with self._client.lock(*args, **options) as lock:
+                    return Outcome(lock.token)
             return outcome_of(await getattr(self._client, method)(*args, **options))
         except stormo.StormoError as error:
             return outcome_of(error)

@@ -39,6 +39,32 @@ test("a hanging gateway is left, with the same idempotency key", async () => {
   assert.deepEqual([sent.map(({ url }) => new URL(url).host[0]).join(""), keys.map((key) => key === keys[0])], ["abb", [true, true, false]]);
 });
 
+test("only waitForRecords: false asks for an early response", async () => {
+  const { client, sent } = scripted(json({ reads: [{ absent: true }], writes: [], pending: true }, 202));
+  const changes = { records: [{ topic: "t", value: 1 }] };
+  await client.transact(changes);
+  assert.equal((await client.transact({ ...changes, waitForRecords: false })).pending, true);
+  await client.transactWith(["k"], () => changes, { waitForRecords: false });
+  await assert.rejects(client.transact({ ...changes, waitForRecords: "no" }), TypeError);
+  assert.deepEqual(sent.map(({ headers }) => headers.Prefer), [undefined, "respond-async", undefined, "respond-async"]);
+});
+
+test("a fetch that may repeat requests gets no named write id", async () => {
+  const offsets = [{ id: "i", deliver_at: "2030-01-01T00:00:00.000Z" }];
+  const { client, sent } = scripted(json({ version: "v", token: "t", offsets }, 200, { "Stormo-Time": "0".repeat(16) }));
+  await client.put("k", 1);
+  await client.put("k", 1, { ifAbsent: true });
+  await client.compareAndSet("k", 1, 2);
+  await client.publishLater("t", 1, { delay: 5 });
+  await client.lock("l", () => {});
+  assert.deepEqual(sent.filter(({ url }) => url.includes("?")), []);
+});
+
+test("an increment's transaction keeps all 64 bits", async () => {
+  const { client } = scripted(() => new Response('{"reads":[],"writes":[{"version":"v","value":-9223372036854775807}]}'));
+  assert.equal(await client.increment("k", -1n), -9223372036854775807n);
+});
+
 test("an unknown outcome stays unknown, and a rate limit holds for all gateways", async () => {
   const limited = json({ code: "rate_limited" }, 429, { "Retry-After": "60" });
   for (const later of [limited, json({ code: "invalid_token" }, 401), json({ code: "outcome_unknown" }, 504)]) {

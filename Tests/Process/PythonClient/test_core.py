@@ -16,6 +16,7 @@ from stormo import (
     _topics,
     _transactions,
     _watches,
+    _write_ids,
 )
 from stormo._effects import Disconnected, Emit, Read, Response, Send, Wait
 from stormo._session import Session
@@ -262,6 +263,71 @@ def test_a_waiter_keeps_its_place():
     with pytest.raises(stormo.LockHeld):
         next(script.items(_locks.lock(script.session, "l", wait=2)))
     assert [json.loads(send.body).get("place") for _, send in script.sent] == [None, 17, 17]
+
+
+def timed(status, **members):
+    return Response(status, None, json.dumps(members).encode(), time="0" * 16)
+
+
+def knowing_the_time(*outcomes):
+    script = Script(*outcomes)
+    script.session.write_ids.observe("0" * 16, 0)
+    return script
+
+
+def kinds_of_ids(script):
+    return [send.target.partition("=")[2][:2] or "key" for _, send in script.sent]
+
+
+def test_a_refused_named_id_suspends_only_its_own_kind_for_five_minutes():
+    written = timed(200, version="v", results=[{"status": 200, "version": "v"}])
+    script = knowing_the_time(timed(422, code="invalid_parameter", errors=[{"field": "first"}]), written)
+    for script.time, options in [(0, {"if_absent": True}), (1, {}), (299, {"if_absent": True}), (301, {"if_absent": True})]:
+        assert script.put(**options) == "v"
+    assert kinds_of_ids(script) == ["w2", "key", "w1", "key", "w2"]
+
+
+def test_a_declined_delayed_record_stays_at_its_gateway_and_the_next_ones_skip_their_first_attempt_for_a_second():
+    script = knowing_the_time(timed(503, code="unavailable"), timed(200, offsets=[{"id": "i", "deliver_at": "2030-01-01T00:00:00.000Z"}]))
+    for script.time in (0, 0.9, 1.1):
+        next(script.items(_schedules.publish_later(script.session, "t", 1, delay=5)))
+    assert (kinds_of_ids(script), script.route, script.sent[1][0]) == (["w2", "key", "key", "w2"], "aaaa", 0)
+
+
+def test_a_waiter_queues_without_a_pause_and_its_lock_skips_the_first_attempt_for_a_second():
+    script = knowing_the_time(timed(409, code="lock_held"))
+    for script.time, name, wait in [(0, "busy", 0.5), (1.4, "busy", 0), (1.4, "other", 0), (2.5, "busy", 0)]:
+        with pytest.raises(stormo.LockHeld):
+            next(script.items(_locks.lock(script.session, name, wait=wait)))
+    assert (kinds_of_ids(script), script.sent[1][0]) == (["w2", "key", "key", "key", "w2", "w2"], 0)
+
+
+def test_few_skipped_subjects_are_remembered():
+    ids = knowing_the_time().session.write_ids
+    for number in range(3 * _write_ids.SKIPPED_MAX):
+        ids.skip(str(number), 0)
+    assert 0 < sum(not ids.can_name(0, str(number)) for number in range(3 * _write_ids.SKIPPED_MAX)) <= _write_ids.SKIPPED_MAX
+
+
+def test_an_increment_and_its_fallback_share_one_timeout():
+    script = Script(*[problem(503, "no_quorum", "10")] * 4, problem(503, "contended"), REFUSED)
+    with pytest.raises(stormo.Unavailable, match="POST /kv/increment"):
+        next(script.items(_keys.increment(script.session, "k")))
+    keys = {send.headers["Idempotency-Key"] for _, send in script.sent if send.target == "/txn"}
+    assert len(keys) == 5 and all(key.startswith(_keys.INCREMENT_KEY_PREFIX) for key in keys)
+    assert 25 < script.time <= 30
+
+
+def test_only_wait_for_records_false_asks_for_an_early_response():
+    script = Script(Response(202, None, b'{"reads":[{"absent":true}],"writes":[],"pending":true}'))
+    records = [stormo.Publish("t", 1)]
+    for plan in (
+        _transactions.transact(script.session, records=records),
+        _transactions.transact(script.session, records=records, wait_for_records=False),
+        _transactions.transact_with(script.session, ["k"], lambda _: stormo.Changes(records=records), wait_for_records=False),
+    ):
+        assert next(script.items(plan)).pending
+    assert [send.headers.get("Prefer") for _, send in script.sent] == [None, "respond-async", None, "respond-async"]
 
 
 def test_a_redrive_is_repeated_while_there_is_more():
