@@ -13,6 +13,7 @@ import subprocess
 import sys
 import threading
 import time
+import uuid
 from pathlib import Path
 
 import httpx
@@ -57,6 +58,20 @@ def run(*command, **options):
     return done.stdout
 
 
+def write_id(url, kind):
+    """Returns an id of the kind `w1` or `w2`, or None while the gateway sends no time."""
+    cluster_time = httpx.get(f"{url}/health", trust_env=False).headers.get("Stormo-Time")
+    return cluster_time and f"{kind}.{cluster_time}.0.{uuid.uuid4().hex}"
+
+
+def takes_named_ids(url):
+    """A gateway does so only once it has heard that all nodes and gateways do. The probe writes nothing."""
+    if not (named := write_id(url, "w2")):
+        return False
+    body, headers = {"key": "probe", "old": 0, "new": 0}, {"Authorization": f"Bearer {TOKEN}"}
+    return httpx.post(f"{url}/kv/cas?first={named}", json=body, headers=headers, timeout=30, trust_env=False).status_code == 409
+
+
 class Process(launcher.Process):
     """It starts at once."""
 
@@ -90,14 +105,14 @@ class Gateway(Process):
 class Cluster:
     """Three nodes and two gateways, with the data of `backup` if that is given."""
 
-    def __init__(self, folder, backup=None):
+    def __init__(self, folder, backup=None, node_flags=()):
         self.folder = folder
         addresses = launcher.free_addresses(3)
         self.seeds = ",".join(addresses)
         self.nodes = []
         for index, address in enumerate(addresses):
             command = launcher.node_command(BINARY, f"n{index}", address, self.seeds, folder / f"n{index}")
-            self.nodes.append(Process(command, folder / f"n{index}.log"))
+            self.nodes.append(Process([*command, *node_flags], folder / f"n{index}.log"))
         if backup:
             eventually(lambda: launcher.is_healthy(BINARY, "--seeds", self.seeds, env=ENVIRONMENT))
             run(BINARY, "backup", "restore", backup, "--seeds", self.seeds)
