@@ -1,7 +1,8 @@
 """Every changing call, with a way to see its effect and to take that back. `fates.py` interrupts them."""
 
 from collections.abc import Callable
-from dataclasses import KW_ONLY, dataclass, field
+from dataclasses import KW_ONLY, dataclass, field, replace
+from datetime import UTC, datetime, timedelta
 
 import kit
 import stormo
@@ -20,6 +21,7 @@ ROUTES_WITHOUT_KEY = {
 }
 ORDER = {"origin": {"lat": 41.9028, "lon": 12.4964}, "destination": {"lat": 41.8902, "lon": 12.4922}, "weight": 0.8}
 NEVER = "0 3 29 2 *"
+FAR_OFF = datetime.now(UTC) + timedelta(days=30)
 
 
 class Subject:
@@ -58,6 +60,10 @@ class Subject:
 
     def count_scheduled(self):
         return len(list(self.client.scheduled(self.name)))
+
+    def count_fired(self):
+        kit.eventually(lambda: not self.count_scheduled())
+        return self.count_records()
 
     def count_messages(self, *states):
         # A count is unknown while its partition's primary does not respond.
@@ -126,6 +132,10 @@ class Call:
     rival: Callable | None = None
     # Whether its outcome must be known after any fault, unless a rival writes.
     is_exact: bool = True
+    # Whether its first attempt has a named write id.
+    is_named: bool = False
+    # Whether it is its client's first call, which has no write id.
+    is_first: bool = False
     # Whether it changes what all subjects share.
     is_global: bool = False
     packages: tuple = field(default=("python", "typescript"))
@@ -159,8 +169,13 @@ def holds_lock(s):
     return s.client.lock_owner(s.name) == "me"
 
 
-def enter(s):
-    result = s.perform("enter", s.name, owner="me", ttl=600, wait=0, keep="lock")
+def swap(s):
+    result = s.perform("compare_and_set", s.name, "other", "mine")
+    return {"raises": {"name": "Conflict"}} if result.get("gives") is False else result
+
+
+def enter(s, wait=0):
+    result = s.perform("enter", s.name, owner="me", ttl=600, wait=wait, keep="lock")
     s.has_entered = "gives" in result
     return result
 
@@ -185,30 +200,57 @@ def over_http(*parts, **options):
     return Call(*parts, packages=("http",), **options)
 
 
+def named(*parts, **options):
+    return Call(*parts, is_named=True, **options)
+
+
+def put_if_absent(s):
+    return s.perform("put", s.name, "mine", if_absent=True)
+
+
+CONDITIONAL = [
+    named("put if absent", Subject.delete, put_if_absent, holds("mine"), Subject.delete, method="put"),
+    named("put if absent, refused", put_other, put_if_absent, holds("mine"), Subject.delete, method="put"),
+    named("put if version", put_other, lambda s: s.perform("put", s.name, "mine", if_version=s.version), holds("mine"), put_other,
+          method="put"),
+    named("delete if version", put_other, lambda s: s.perform("delete", s.name, if_version=s.version), holds(None), put_other,
+          method="delete"),
+    named("compare_and_set", put_other, swap, holds("mine"), put_other),
+    named("compare_and_set, refused", Subject.delete, swap, holds("mine"), put_other, method="compare_and_set"),
+]
+LOCKS = [
+    named("lock", nothing, enter, holds_lock, Subject.leave_lock, rival=steps(Subject.take_lock, Subject.free_lock)),
+    named("lock that waits", nothing, lambda s: enter(s, wait=1), holds_lock, Subject.leave_lock, method="lock",
+          rival=steps(Subject.take_lock, Subject.free_lock)),
+    named("lock, refused", Subject.take_lock, enter, holds_lock, Subject.leave_lock, method="lock", rival=Subject.free_lock),
+]
+
+
+def as_first_call(call, is_exact):
+    title, method = f"{call.title}, as a first call", call.method or call.title
+    return replace(call, title=title, method=method, is_named=False, is_first=True, is_exact=is_exact)
+
+
 KEYS = [
+    *CONDITIONAL,
+    *LOCKS,
+    *(as_first_call(call, is_exact=False) for call in CONDITIONAL),
+    *(as_first_call(call, is_exact=True) for call in LOCKS),
     Call("put", nothing, lambda s: s.perform("put", s.name, "mine"), holds("mine"), put_other),
     Call(
         "put with a key", nothing, lambda s: s.perform("put", s.name, "mine", idempotency_key=s.name), holds("mine"), put_other,
         method="put",
     ),
-    Call("put if absent", Subject.delete, lambda s: s.perform("put", s.name, "mine", if_absent=True), holds("mine"), Subject.delete,
-         method="put", is_exact=False),
-    Call("put if absent, refused", put_other, lambda s: s.perform("put", s.name, "mine", if_absent=True), holds("mine"), Subject.delete,
-         method="put", is_exact=False),
     Call(
         "put if absent with a key, refused", put_other,
         lambda s: s.perform("put", s.name, "mine", if_absent=True, idempotency_key=s.name), holds("mine"), Subject.delete,
         method="put", is_exact=False,
     ),
-    Call("put if version", put_other, lambda s: s.perform("put", s.name, "mine", if_version=s.version), holds("mine"), put_other,
-         method="put", is_exact=False),
     Call("delete", put_other, lambda s: s.perform("delete", s.name), holds(None), put_other),
-    Call("delete if version", put_other, lambda s: s.perform("delete", s.name, if_version=s.version), holds(None), put_other,
-         method="delete", is_exact=False),
-    Call("compare_and_set", put_other, lambda s: s.perform("compare_and_set", s.name, "other", "mine"), holds("mine"), put_other,
-         is_exact=False),
     Call("update", lambda s: s.put(0), lambda s: s.perform("add_one", "update", s.name), number),
-    Call("increment", lambda s: s.put(0), lambda s: s.perform("increment", s.name), number, is_exact=False),
+    Call("increment", lambda s: s.put(0), lambda s: s.perform("increment", s.name), number),
+    Call("increment with a key", lambda s: s.put(0), lambda s: s.perform("increment", s.name, 1, idempotency_key=s.name), number,
+         method="increment", is_exact=False),
     Call("touch", put_other, lambda s: s.perform("touch", s.name, 3600), is_expiring, put_other),
     Call("touch, refused", Subject.delete, lambda s: s.perform("touch", s.name, 3600), is_expiring, put_other, method="touch",
          is_exact=False),
@@ -222,8 +264,6 @@ KEYS = [
         method="transact", is_exact=False,
     ),
     Call("transact_with", lambda s: s.put(0), lambda s: s.perform("add_one", "transact_with", s.name), number),
-    Call("lock", nothing, enter, holds_lock, Subject.leave_lock, rival=steps(Subject.take_lock, Subject.free_lock)),
-    Call("lock, refused", Subject.take_lock, enter, holds_lock, Subject.leave_lock, method="lock", rival=Subject.free_lock),
 ]
 
 TOPICS = [
@@ -243,8 +283,12 @@ TOPICS = [
     Call("publish_many", Subject.create_topic, lambda s: s.perform("publish_many", s.name, [stormo.NewRecord(1)]), Subject.count_records),
     Call("publish_later", Subject.create_topic, lambda s: s.perform("publish_later", s.name, 1, delay=3600, id="one"),
          Subject.count_scheduled, lambda s: s.client.cancel_scheduled(s.name, "one")),
+    named("publish_later without an id", Subject.create_topic, lambda s: s.perform("publish_later", s.name, 1, delay=3600),
+          Subject.count_scheduled, method="publish_later"),
+    named("publish_later that fires", Subject.create_topic, lambda s: s.perform("publish_later", s.name, 1, delay=0.1),
+          Subject.count_fired, method="publish_later"),
     Call(
-        "publish_many_later", Subject.create_topic, lambda s: s.perform("publish_many_later", s.name, [stormo.DelayedRecord(1, delay=3600)]),
+        "publish_many_later", Subject.create_topic, lambda s: s.perform("publish_many_later", s.name, [stormo.DelayedRecord(1, at=FAR_OFF)]),
         Subject.count_scheduled,
     ),
     Call("cancel_scheduled", steps(Subject.create_topic, set_later), lambda s: s.perform("cancel_scheduled", s.name, "one"),

@@ -100,6 +100,8 @@ class Lane:
         if self._gateway.exit_code is not None:
             self._gateway.start()
         kit.eventually(self._gateway.is_ready)
+        if case.call.is_named:
+            kit.eventually(lambda: kit.takes_named_ids(self._gateway.url) and kit.takes_named_ids(self._second))
         if case.package not in self._drivers:
             self._drivers[case.package] = self._make_driver(case.package)
         subject = Subject(f"s{uuid.uuid4().hex[:12]}", self._client, self._http, self._drivers[case.package])
@@ -125,7 +127,8 @@ class Lane:
         if case.is_just_written and (entry := self._client.get(subject.name)):
             subject.put(entry.value, if_version=entry.version)
         # The response has the cluster's time, which write ids need.
-        subject.perform("get", subject.name)
+        if not call.is_first:
+            subject.perform("get", subject.name)
         tally = Tally(call, subject)
         attempt = FirstAttempt(self, case, tally)
         proxy.rule = attempt.pass_on
@@ -133,6 +136,7 @@ class Lane:
         attempt.wait_for_rival()
         outcome = "returned" if not error else "unknown" if error["name"] == "OutcomeUnknown" else "refused"
         assert attempt.request, "the call sent no request that could change anything"
+        assert ("first=w2." in attempt.request.target) == call.is_named, f"it began with {attempt.request.target}"
         during = tally.count()
         assert during <= (outcome != "refused"), f"it {outcome} after {during} effects: {error}"
         # A rival may undo an effect that came just after it had looked.

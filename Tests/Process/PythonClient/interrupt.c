@@ -31,9 +31,9 @@ __attribute__((constructor)) static void map_plan(void) {
     close(file);
 }
 
-// writeRequest, transact, createTopic, deleteTopic, produce, alterTopic and deleteIncarnation of proto-spec/messages.md.
+// writeRequest, transact, createTopic, deleteTopic, produce, alterTopic, namedWrite and deleteIncarnation of proto-spec/messages.md.
 static int is_change(uint16_t type) {
-    return type == 34 || type == 40 || type == 48 || type == 51 || type == 53 || type == 59 || type == 79;
+    return type == 34 || type == 40 || type == 48 || type == 51 || type == 53 || type == 59 || type == 62 || type == 79;
 }
 
 static int has_change(const struct iovec *part) {

@@ -25,14 +25,14 @@ SAMPLE_SIZE = 150
 # The shapes that have gone wrong before. Each is a call's title, a fate, a write, and whether the key was just written.
 KNOWN = [
     ("update", "dies after", 1, True),
-    ("put if version", "dies after", 2, True),
+    ("put if version, as a first call", "dies after", 2, True),
     ("delete_prefix", "arrives late", 0, False),
     ("touch", "arrives late", 0, False),
     ("alter_queue", "arrives late", 0, False),
-    ("put if absent, refused", "arrives late", 0, False),
-    ("lock, refused", "arrives late", 0, False),
+    ("put if absent, refused, as a first call", "arrives late", 0, False),
+    ("lock, refused, as a first call", "arrives late", 0, False),
     ("put with a key", "freezes after", 1, False),
-    ("lock", "freezes after", 1, False),
+    ("lock, as a first call", "freezes after", 1, False),
     ("resume the fleet", "freezes after", 1, False),
 ]
 
@@ -106,6 +106,19 @@ def test_a_sample_of_all_fates(sweep):
         for package in calls[title].packages
     ]
     sweep(known + [case._replace(write=dice.randint(1, 3)) for case in dice.sample(all_cases(), SAMPLE_SIZE)], required=known)
+
+
+def test_named_write_ids_and_increments_with_and_without_a_rival(sweep):
+    """A first attempt with a named id makes at most one write."""
+    calls = [call for call in CALLS if call.is_named or call.title == "increment"]
+    kinds, dice = (("loses its response", "arrives late"), ("dies after",), ("freezes before",)), random.Random(120)
+    cases = [
+        fates.Case(call, dice.choice(call.packages), dice.choice(kind), 1, dice.random() < 0.5, has_rival)
+        for call, kind, has_rival in itertools.product(calls, kinds, (False, True))
+    ]
+    # A failed comparison only reads, and a delayed record is declined if a busy machine delays its id by over 64 ms.
+    may_not_write = ("compare_and_set, refused", "publish_later")
+    sweep(cases, required=[case for case in cases if not case.call.title.startswith(may_not_write)])
 
 
 @pytest.mark.parametrize("part", range(PARTS))
