@@ -65,11 +65,8 @@ def write_id(url, kind):
 
 
 def takes_named_ids(url):
-    """A gateway does so only once it has heard that all nodes and gateways do. The probe writes nothing."""
-    if not (named := write_id(url, "w2")):
-        return False
-    body, headers = {"key": "probe", "old": 0, "new": 0}, {"Authorization": f"Bearer {TOKEN}"}
-    return httpx.post(f"{url}/kv/cas?first={named}", json=body, headers=headers, timeout=30, trust_env=False).status_code == 409
+    """A gateway does so only once it has heard that all nodes and gateways do."""
+    return httpx.get(f"{url}/health", trust_env=False).headers.get("Stormo-Write-Ids") == "w2"
 
 
 class Process(launcher.Process):

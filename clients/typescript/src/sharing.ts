@@ -205,7 +205,7 @@ async function attempt(
   const target = writeId ? `${path}?first=${writeId}` : path;
   const outcome = await session.attempt(gateway, target, body, deadline, hasPriority, options);
   if (!(outcome instanceof Unsettled) || !writeId) return outcome;
-  if (refusesParameter(outcome.problem, "first")) session.writeIds.recordRefusal(writeId, now());
+  if (refusesParameter(outcome.problem, "first")) session.writeIds.recordRefusal(now());
   if (!outcome.mayHaveApplied) {
     // A gateway also refuses an id that was too long on its way, which is no reason to wait.
     return outcome.problem.code === "unavailable" ? new Unsettled({ ...outcome, outage: undefined }) : outcome;

@@ -19,6 +19,8 @@ export interface Incoming {
   retryAfter?: string | null;
   /** The header Stormo-Time. */
   time?: string | null;
+  /** The header Stormo-Write-Ids. */
+  idKinds?: string | null;
   text: string;
   /** An event stream that is open. */
   stream?: Response;
@@ -70,7 +72,8 @@ export function fetchExchange(fetch: Fetch, gateway: string, outgoing: Outgoing,
     if (streams && response.ok && received.get("Content-Type")?.startsWith("text/event-stream")) {
       return { status, text: "", stream: response };
     }
-    return { status, retryAfter: received.get("Retry-After"), time: received.get("Stormo-Time"), text: await response.text() };
+    const time = received.get("Stormo-Time"), idKinds = received.get("Stormo-Write-Ids");
+    return { status, retryAfter: received.get("Retry-After"), time, idKinds, text: await response.text() };
   }
   run().then(finish, (error) => finish(new Disconnection(error, true)));
   return { mayBeSent: true, abort: (reason) => controller.abort(reason) };
@@ -84,6 +87,7 @@ const DISPATCHER = Symbol.for("undici.globalDispatcher.1");
 
 /** Node's `Buffer`. */
 interface Bytes {
+  [index: number]: number;
   length: number;
   toString(encoding?: string): string;
 }
@@ -106,7 +110,7 @@ export function nodeDispatcher(): Dispatcher | undefined {
 export class DispatchedExchange implements Exchange {
   mayBeSent = false;
   readonly #finish: Finish;
-  readonly #incoming: Incoming = { status: 0, retryAfter: null, time: null, text: "" };
+  readonly #incoming: Incoming = { status: 0, retryAfter: null, time: null, idKinds: null, text: "" };
   readonly #chunks: Bytes[] = [];
   readonly #onSending: () => void;
   #abortRequest?: (reason: Error) => void;
@@ -144,11 +148,10 @@ export class DispatchedExchange implements Exchange {
   onHeaders(status: number, namesAndValues: Bytes[]): boolean {
     this.#incoming.status = status;
     for (let at = 0; at < namesAndValues.length; at += 2) {
-      // Both names have this length, so the other headers need no decoding.
-      if (namesAndValues[at].length !== "retry-after".length) continue;
-      const name = namesAndValues[at].toString("latin1").toLowerCase();
-      if (name === "retry-after") this.#incoming.retryAfter = namesAndValues[at + 1].toString("latin1");
-      if (name === "stormo-time") this.#incoming.time = namesAndValues[at + 1].toString("latin1");
+      const name = namesAndValues[at], value = namesAndValues[at + 1];
+      if (isHeader(name, "stormo-time")) this.#incoming.time = value.toString("latin1");
+      else if (isHeader(name, "stormo-write-ids")) this.#incoming.idKinds = value.toString("latin1");
+      else if (isHeader(name, "retry-after")) this.#incoming.retryAfter = value.toString("latin1");
     }
     return true;
   }
@@ -166,4 +169,11 @@ export class DispatchedExchange implements Exchange {
   onError(error: unknown): void {
     this.#finish(new Disconnection(error, this.mayBeSent));
   }
+}
+
+/** Compares a header's name with letters and hyphens in lower case, which is cheaper than decoding it. */
+function isHeader(name: Bytes, expected: string): boolean {
+  if (name.length !== expected.length) return false;
+  for (let at = 0; at < expected.length; at++) if ((name[at] | 0x20) !== expected.charCodeAt(at)) return false;
+  return true;
 }

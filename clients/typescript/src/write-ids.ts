@@ -26,27 +26,29 @@ export function refusesParameter({ errors }: Document, name: string): boolean {
   return Array.isArray(errors) && errors.some((error) => error?.field === name);
 }
 
+function offersNamedIds(idKinds: string | null | undefined): boolean {
+  return !!idKinds && (idKinds === "w2" || idKinds.split(",").some((word) => word.trim() === "w2"));
+}
+
 export class WriteIds {
   #time?: string;
   #arrivedAt = -Infinity;
-  #namedRefusedAt = -Infinity;
+  /** The header Stormo-Write-Ids that came with the time. */
+  #idKinds?: string | null;
   /** When each subject, such as a busy lock, gets named ids again. */
   readonly #skippedUntil = new Map<string | undefined, number>();
 
-  observe(time: string | null | undefined, now: number): void {
+  observe(time: string | null | undefined, idKinds: string | null | undefined, now: number): void {
     if (!time && !this.isOutdated(now)) return;
     this.#time = time ?? undefined;
+    this.#idKinds = idKinds;
     this.#arrivedAt = now;
   }
 
-  /** Suspends the ids of a kind that a gateway cannot take. Named ids need all that plain ones need. */
-  recordRefusal(writeId: string, now: number): void {
-    if (isNamedId(writeId)) {
-      this.#namedRefusedAt = now;
-    } else {
-      this.#time = undefined;
-      this.#arrivedAt = now;
-    }
+  /** Suspends all ids until a response has the time again, and so tells which kinds its gateway takes. */
+  recordRefusal(now: number): void {
+    this.#time = undefined;
+    this.#arrivedAt = now;
   }
 
   skip(subject: string, now: number): void {
@@ -56,7 +58,7 @@ export class WriteIds {
 
   canName(now: number, subject?: string): boolean {
     const hasTime = this.#time !== undefined && !this.isOutdated(now);
-    return hasTime && now - this.#namedRefusedAt > TIME_AGE_MAX && now >= (this.#skippedUntil.get(subject) ?? now);
+    return hasTime && offersNamedIds(this.#idKinds) && now >= (this.#skippedUntil.get(subject) ?? now);
   }
 
   isOutdated(now: number): boolean {

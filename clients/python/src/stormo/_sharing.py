@@ -220,7 +220,7 @@ def _attempt(
     if not isinstance(outcome, Unsettled) or not write_id:
         return outcome
     if refuses_parameter(outcome.problem, "first"):
-        session.write_ids.record_refusal(write_id, session.runtime.now())
+        session.write_ids.record_refusal(session.runtime.now())
     if not outcome.may_have_applied:
         # A gateway also refuses an id that was too long on its way, which is no reason to wait.
         return replace(outcome, outage=None) if outcome.problem.get("code") == "unavailable" else outcome

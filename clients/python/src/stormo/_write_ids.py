@@ -34,24 +34,24 @@ def refuses_parameter(problem: Document, name: str) -> bool:
     return isinstance(errors, list) and any(isinstance(error, dict) and error.get("field") == name for error in errors)
 
 
+def _offers_named_ids(id_kinds: bytes | None) -> bool:
+    return id_kinds is not None and (id_kinds == b"w2" or any(word.strip() == b"w2" for word in id_kinds.split(b",")))
+
+
 class WriteIds:
     def __init__(self) -> None:
-        # The last `Stormo-Time` and its arrival, in one field so that threads see a matching pair.
-        self._last: tuple[str | None, float] = (None, -math.inf)
-        self._named_refused_at = -math.inf
+        # The last `Stormo-Time`, its arrival and the `Stormo-Write-Ids` beside it, in one field so that threads see them match.
+        self._last: tuple[str | None, float, bytes | None] = (None, -math.inf, None)
         # When each subject, such as a busy lock, gets named ids again.
         self._skipped_until: dict[str | None, float] = {}
 
-    def observe(self, time: str | None, now: float) -> None:
+    def observe(self, time: str | None, id_kinds: bytes | None, now: float) -> None:
         if time or self.is_outdated(now):
-            self._last = (time, now)
+            self._last = (time, now, id_kinds)
 
-    def record_refusal(self, write_id: str, now: float) -> None:
-        """Suspends the ids of a kind that a gateway cannot take. Named ids need all that plain ones need."""
-        if is_named_id(write_id):
-            self._named_refused_at = now
-        else:
-            self._last = (None, now)
+    def record_refusal(self, now: float) -> None:
+        """Suspends all ids until a response has the time again, and so tells which kinds its gateway takes."""
+        self._last = (None, now, None)
 
     def skip(self, subject: str, now: float) -> None:
         if len(self._skipped_until) >= SKIPPED_MAX:
@@ -59,8 +59,9 @@ class WriteIds:
         self._skipped_until[subject] = now + SKIP_SECONDS
 
     def can_name(self, now: float, subject: str | None = None) -> bool:
-        has_time = self._last[0] is not None and not self.is_outdated(now)
-        return has_time and now - self._named_refused_at > TIME_AGE_MAX and now >= self._skipped_until.get(subject, now)
+        time, arrived_at, id_kinds = self._last
+        has_time = time is not None and now - arrived_at <= TIME_AGE_MAX
+        return has_time and _offers_named_ids(id_kinds) and now >= self._skipped_until.get(subject, now)
 
     def is_outdated(self, now: float) -> bool:
         return now - self._last[1] > TIME_AGE_MAX
@@ -69,7 +70,9 @@ class WriteIds:
         return self._last[0] is None and not self.is_outdated(now)
 
     def make(self, now: float, is_named: bool = False) -> str | None:
-        time, arrived_at = self._last
-        if time is None or now - arrived_at > TIME_AGE_MAX or not _TIME.fullmatch(time) or (is_named and not self.can_name(now)):
+        time, arrived_at, id_kinds = self._last
+        if time is None or now - arrived_at > TIME_AGE_MAX or not _TIME.fullmatch(time):
+            return None
+        if is_named and not _offers_named_ids(id_kinds):
             return None
         return f"{'w2' if is_named else 'w1'}.{time}.{max(0, int((now - arrived_at) * 1000))}.{os.urandom(16).hex()}"
