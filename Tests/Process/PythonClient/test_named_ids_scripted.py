@@ -131,8 +131,16 @@ def test_a_failed_condition_is_final_for_a_first_attempt_and_for_a_retry(client,
         assert outcome.problem.items() >= json.loads(failed[2]).items()
 
 
+def test_a_missing_topic_settles_only_the_retry_of_a_named_id(client, proxy):
+    missing = refusal(404, "topic_not_found")
+    outcome, requests = exchange(client, proxy, LATER, LOST, missing)
+    assert (outcome.raises, requests) == ("NotFound", ["POST /topics/t/records first", "POST /topics/t/records retry"])
+    assert exchange(client, proxy, call("publish", "t", 1), LOST, *FORGOTTEN, missing)[0].raises == "OutcomeUnknown"
+
+
 def test_other_refusals_of_a_retry_leave_its_outcome_unknown(client, proxy):
-    assert exchange(client, proxy, LATER, LOST, refusal(404, "topic_not_found"))[0].raises == "OutcomeUnknown"
+    assert exchange(client, proxy, LATER, LOST, refusal(403, "forbidden"))[0].raises == "OutcomeUnknown"
+    assert exchange(client, proxy, SWAP, LOST, *FORGOTTEN, refusal(404, "key_not_found"))[0].raises == "OutcomeUnknown"
     plain = call("put", "k", 1)
     assert exchange(client, proxy, plain, LOST, *FORGOTTEN, refusal(412, "precondition_failed"))[0].raises == "OutcomeUnknown"
 

@@ -112,7 +112,9 @@ export class Attempts {
     if (isInvalid(refusal) || refusal.code === "transaction_refused") return true;
     // A gateway checks the token before it looks for an earlier attempt.
     if (refusal instanceof Denied) return false;
-    if (this.#isRetry && isNamedId(this.key)) return FAILED_CONDITIONS.includes(refusal.code ?? "");
+    if (this.#isRetry && isNamedId(this.key)) {
+      return FAILED_CONDITIONS.includes(refusal.code ?? "") || refusal.code === "topic_not_found";
+    }
     // The gateway stores a refusal only for a generated key, and a transaction stores only its own.
     const isStored = !(this.#isRetry || typeof this.#request.idempotencyKey === "string" || this.#request.path === "/txn");
     return isStored || (refusal.code === "idempotency_key_reused" && !this.#isRetry);

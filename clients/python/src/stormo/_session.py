@@ -475,7 +475,7 @@ class Attempts:
         if isinstance(refusal, Denied):
             return False
         if self._is_retry and is_named_id(self.key):
-            return refusal.code in FAILED_CONDITIONS
+            return refusal.code in FAILED_CONDITIONS or refusal.code == "topic_not_found"
         # The gateway stores a refusal only for a generated key, and a transaction stores only its own.
         is_stored = not (self._is_retry or isinstance(self._request.idempotency_key, str) or self._request.path == "/txn")
         return is_stored or (refusal.code == "idempotency_key_reused" and not self._is_retry)
