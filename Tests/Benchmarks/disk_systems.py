@@ -28,6 +28,8 @@ from figures_kit import launcher
 FAILURES = (OSError, stormo.StormoError, aiohttp.ClientError, asyncpg.PostgresError, nats.errors.Error)
 # Places in /proc/PID/stat, after the program's name.
 PARENT, SESSION, USER_TICKS, SYSTEM_TICKS = 1, 3, 11, 12
+# Not the default, which takes a shorter path in some releases.
+LOCK_SECONDS = 10
 
 
 class DelayedSystem(System):
@@ -76,7 +78,7 @@ class DelayedSystem(System):
 
 
 class Stormo(DelayedSystem, StormoDriver):
-    """Called through the Python package with its defaults."""
+    """Called through the Python package with its defaults, except for the length of a lock."""
 
     async def open(self) -> None:
         self.start_separately(self.options.gateways, self.hosts if self.options.sites else None)
@@ -118,18 +120,18 @@ class Stormo(DelayedSystem, StormoDriver):
 
     async def lock(self, number: int) -> float:
         start = time.monotonic()
-        async with self.client.lock(f"l{number}"):
+        async with self.client.lock(f"l{number}", ttl=LOCK_SECONDS):
             return time.monotonic() - start
 
     async def lock_anywhere(self, number: int) -> None:
-        async with self.clients[number % len(self.clients)].lock("shared"):
+        async with self.clients[number % len(self.clients)].lock("shared", ttl=LOCK_SECONDS):
             pass
 
     async def append(self, number: int) -> None:
         await self.client.publish("records", number)
 
     async def delay(self, number: int) -> None:
-        await self.client.transact(records=[stormo.Publish("records", number, delay=3600)])
+        await self.client.publish_later("records", number, delay=3600)
 
     async def start_job(self, number: int) -> None:
         await self.client.publish("jobs", number)

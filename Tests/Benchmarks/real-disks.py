@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures Stormo on ordinary hardware, through the Python package with its defaults.
+"""Measures Stormo on ordinary hardware, through the Python package with its defaults. Locks have a `ttl` of 10 s.
 
     Tests/Benchmarks/real-disks.py .build/release/stormo
     Tests/Benchmarks/real-disks.py .build/release/stormo --tables syncs --rows lock,hot_lock --peers etcd
@@ -176,7 +176,7 @@ async def syncs_table(options: argparse.Namespace) -> str:
 
 
 async def sites_table(options: argparse.Namespace) -> str:
-    rows = [ROWS[name] for name in options.rows or ("get", "put", "increment", "lock", "publish", "order", "shop")]
+    rows = [ROWS[name] for name in options.rows or ("get", "put", "increment", "lock", "publish", "delayed", "order", "shop")]
     names = ["stormo", *(name for name in options.peers if name == "etcd")]
     with sites.connected(options.rtt_ms) as options.sites:
         systems = [await measure(name, options, rows, [0, 0, 0]) for name in names]
