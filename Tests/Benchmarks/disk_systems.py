@@ -7,6 +7,7 @@ import argparse
 import asyncio
 import base64
 import contextlib
+import inspect
 import logging
 import os
 import pathlib
@@ -137,8 +138,13 @@ class Stormo(DelayedSystem, StormoDriver):
         await self.client.publish("jobs", number)
         await self.started_jobs.get()
 
-    async def order(self, number: int) -> None:
-        await self.client.transact(writes=[stormo.Put(f"order/{number}", number)], records=[stormo.Publish("records", number)])
+    async def order(self, number: int, **options: Any) -> None:
+        await self.client.transact(writes=[stormo.Put(f"order/{number}", number)], records=[stormo.Publish("records", number)], **options)
+
+    if "wait_for_records" in inspect.signature(stormo.AsyncClient.transact).parameters:
+
+        async def order_without_waiting(self, number: int) -> None:
+            await self.order(number, wait_for_records=False)
 
     async def buy(self, number: int, gateway: int = 0) -> None:
         await self.clients[gateway].transact(

@@ -30,7 +30,7 @@ import statistics
 import sys
 import tempfile
 import time
-from collections.abc import AsyncIterator, Callable, Collection
+from collections.abc import AsyncIterator, Callable, Collection, Iterable
 from typing import Any
 
 import sites
@@ -71,6 +71,7 @@ ROWS = {
     "delayed": Row("delayed record", "delay"),
     "job_starts": Row("from a publish to its job's start", "start_job"),
     "order": Row("transaction with a key and a record", "order"),
+    "early_order": Row("transaction with a key and a record, `wait_for_records=False`", "order_without_waiting"),
     "shop": Row("the shop's transaction", "buy"),
     "many_puts": Row("independent puts", "overwrite", is_rate=True),
     "many_creates": Row("independent puts if absent", "insert", is_rate=True),
@@ -142,14 +143,28 @@ class Sample:
         return number(self.value) + unit + "".join(f", {count} × {name}" for name, count in self.errors.items())
 
 
+def system_class(name: str) -> Any:
+    # The module imports the clients that `install` has installed.
+    return getattr(importlib.import_module("disk_systems"), name.title())
+
+
+def chosen_rows(options: argparse.Namespace, defaults: Iterable[str]) -> list[Row]:
+    """A table's rows, without those whose call the Python package lacks."""
+    rows = []
+    for name in options.rows or defaults:
+        if hasattr(system_class("stormo"), ROWS[name].method):
+            rows.append(ROWS[name])
+        else:
+            progress(f"skipping {name}: the Python package lacks its call")
+    return rows
+
+
 @contextlib.asynccontextmanager
 async def running(name: str, options: argparse.Namespace, rows: list[Row], delays_ms: list[float]) -> AsyncIterator[Any]:
-    # The module imports the clients that `install` has installed.
-    kind = getattr(importlib.import_module("disk_systems"), name.title())
     options = argparse.Namespace(**vars(options), gateways=max((row.gateways for row in rows), default=1), large=False)
     async with contextlib.AsyncExitStack() as stack:
         folder = stack.enter_context(tempfile.TemporaryDirectory(prefix="stormo-disks-", ignore_cleanup_errors=True))
-        system = kind(options, pathlib.Path(folder), stack, delays_ms)
+        system = system_class(name)(options, pathlib.Path(folder), stack, delays_ms)
         await system.open()
         yield system
 
@@ -166,7 +181,7 @@ def ratio(own: Sample, other: Sample) -> str:
 
 
 async def syncs_table(options: argparse.Namespace) -> str:
-    rows, delays_ms = [ROWS[name] for name in options.rows or ROWS], [options.sync_ms] * 3
+    rows, delays_ms = chosen_rows(options, ROWS), [options.sync_ms] * 3
     (_, own), *peers = [await measure(name, options, rows, delays_ms) for name in ("stormo", *options.peers)]
     lines = [[f"each sync delayed by {options.sync_ms:g} ms", "Stormo", "÷ the delay", *(f"{name} (Stormo ÷ it)" for name, _ in peers)]]
     for row in rows:
@@ -176,7 +191,7 @@ async def syncs_table(options: argparse.Namespace) -> str:
 
 
 async def sites_table(options: argparse.Namespace) -> str:
-    rows = [ROWS[name] for name in options.rows or ("get", "put", "increment", "lock", "publish", "delayed", "order", "shop")]
+    rows = chosen_rows(options, ("get", "put", "increment", "lock", "publish", "delayed", "order", "early_order", "shop"))
     names = ["stormo", *(name for name in options.peers if name == "etcd")]
     with sites.connected(options.rtt_ms) as options.sites:
         systems = [await measure(name, options, rows, [0, 0, 0]) for name in names]
@@ -189,14 +204,14 @@ async def sites_table(options: argparse.Namespace) -> str:
 
 
 async def slow_disk_table(options: argparse.Namespace) -> str:
-    rows = [ROWS[name] for name in options.rows or ("put", "create", "publish", "order")]
+    rows = chosen_rows(options, ("put", "create", "publish", "order"))
     (_, fast), (_, slow) = [await measure("stormo", options, rows, [0, 0, delay_ms]) for delay_ms in (0, options.slow_ms)]
     head = ["one slow disk", "no delay", f"one node's syncs delayed by {options.slow_ms:g} ms", "ratio"]
     return markdown([head, *([row.title, fast[row], slow[row], ratio(slow[row], fast[row])] for row in rows)])
 
 
 async def freeze_table(options: argparse.Namespace) -> str:
-    rows = [ROWS[name] for name in options.rows or ROWS if options.rows or not ROWS[name].is_rate]
+    rows = chosen_rows(options, (name for name, row in ROWS.items() if not row.is_rate))
     lines = {row: [row.title] for row in rows}
     async with running("stormo", options, rows, [options.freeze_sync_ms] * 3) as system:
         for index, pid in enumerate(system.pids[: options.nodes]):
