@@ -58,6 +58,7 @@ class Row:
     is_rate: bool = False
     has_one_key: bool = False
     gateways: int = 1
+    shows_fairness: bool = False
 
 
 ROWS = {
@@ -82,8 +83,8 @@ ROWS = {
     "hot_counter": Row("increments of one key", "increment", is_rate=True, has_one_key=True),
     "hot_shop": Row("the shop with one item", "buy", is_rate=True),
     "hot_shop_3": Row("the shop with one item, through three gateways", "buy_anywhere", is_rate=True, gateways=3),
-    "hot_lock": Row("one lock", "lock", is_rate=True, has_one_key=True),
-    "hot_lock_3": Row("one lock, through three gateways", "lock_anywhere", is_rate=True, gateways=3),
+    "hot_lock": Row("one lock", "lock", is_rate=True, has_one_key=True, shows_fairness=True),
+    "hot_lock_3": Row("one lock, through three gateways", "lock_anywhere", is_rate=True, gateways=3, shows_fairness=True),
 }
 PEERS = ["etcd", "postgres", "nats"]
 BLOCK = re.compile(r"(?s)(?<=<!-- bench-disks begin -->\n).*?(?=<!-- bench-disks end -->)")
@@ -100,6 +101,7 @@ class Sample:
     def __init__(self, system: Any, row: Row) -> None:
         self.system, self.row = system, row
         self.times_ms: list[float] = []
+        self.calls_by_task: collections.Counter[int] = collections.Counter()
         self.errors: collections.Counter[str] = collections.Counter()
         self.value = self.cpu_us = 0.0
 
@@ -115,12 +117,13 @@ class Sample:
         self.times_ms.append(1000 * (time.monotonic() - start if is_timed_whole or seconds is None else seconds))
 
     async def repeat(self, tasks: int, seconds: float, rests: bool = False) -> None:
-        async def task() -> None:
+        async def task(index: int) -> None:
             while (await self.system.rest() if rests else time.monotonic()) < end:
                 await self.call()
+                self.calls_by_task[index] += 1
 
         end = time.monotonic() + seconds
-        await asyncio.gather(*(task() for _ in range(tasks)))
+        await asyncio.gather(*(task(index) for index in range(tasks)))
 
     async def measure(self, options: argparse.Namespace) -> "Sample":
         if self.row.is_rate:
@@ -140,6 +143,8 @@ class Sample:
 
     def __str__(self) -> str:
         unit = f"/s, {number(self.cpu_us)} µs, longest {number(max(self.times_ms))} ms" if self.row.is_rate else " ms"
+        if self.row.is_rate and self.row.shows_fairness:
+            unit += f", {number(min(self.calls_by_task.values()))} to {number(max(self.calls_by_task.values()))} turns per task"
         return number(self.value) + unit + "".join(f", {count} × {name}" for name, count in self.errors.items())
 
 
