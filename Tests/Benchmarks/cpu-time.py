@@ -5,7 +5,8 @@
 
 Each program runs its own cluster and its own `stormo bench`. A shared machine's speed changes within seconds, so the load generators
 take turns of 60 ms, and are stopped in between. A ratio is the median over the rounds of a program's time divided by the first
-program's. wrk comes from the folder of `make bench-peers`. The Python client is this checkout's, and needs httptools."""
+program's. wrk comes from the folder of `make bench-peers`. The Python client needs httptools. It is this checkout's, unless --packages names
+one for each program."""
 
 import argparse
 import collections
@@ -28,6 +29,7 @@ from figures_kit import (
     number,
     positive,
     progress,
+    python_package,
 )
 from peer_systems import HTTP_KEYS, VALUE_BYTES
 from peer_values import endless_values
@@ -67,7 +69,7 @@ with stormo.Client({url!r}) as client:
 
 
 def bench(workload, in_flight, *flags):
-    def measure(cluster, seconds, _):
+    def measure(cluster, seconds, *_):
         times = ["--duration", f"{seconds}s", "--warm-up", "300ms"]
         text, _ = yield [cluster.program, "bench", *workload.split(), "--data", cluster.data, "--concurrency", in_flight, *times, *flags, "-o", "json"]
         (run,) = json.loads(text)["runs"]
@@ -87,7 +89,7 @@ def per_operation(servers, client_seconds, count):
 
 
 def http(method):
-    def measure(cluster, seconds, tools):
+    def measure(cluster, seconds, tools, _):
         values = cluster.log.with_name("values.jsonl")
         if not values.exists():
             rows = list(itertools.islice(endless_values(VALUE_BYTES), HTTP_KEYS))
@@ -104,8 +106,8 @@ def http(method):
 
 
 def python(program, call=None):
-    def measure(cluster, seconds, _):
-        source, before = str(HERE.parents[1] / "clients/python/src"), used(cluster)
+    def measure(cluster, seconds, _, package):
+        source, before = str(package), used(cluster)
         text, _ = yield [sys.executable, "-c", program.format(source=source, url=cluster.url, seconds=seconds, call=call)]
         count, client_seconds = text.split()
         yield per_operation(used(cluster) - before, client_seconds, count)
@@ -157,7 +159,8 @@ def run_in_turns(commands):
 def compare(name, clusters, options):
     rounds = []
     for _ in range(options.rounds):
-        loads = [WORKLOADS[name](cluster, options.seconds * len(clusters), options.tools) for cluster in clusters]
+        seconds = options.seconds * len(clusters)
+        loads = [WORKLOADS[name](cluster, seconds, options.tools, package) for cluster, package in zip(clusters, options.packages, strict=True)]
         results = [load.send(result) for load, result in zip(loads, run_in_turns([next(load) for load in loads]), strict=True)]
         rounds.append([sum(parts.values()) for parts in results])
         for cluster, parts in zip(clusters, results, strict=True):
@@ -172,11 +175,15 @@ def compare(name, clusters, options):
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("programs", nargs="+", type=absolute)
+    parser.add_argument("--packages", nargs="+", type=python_package, metavar="FOLDER", help="each program's Python package (default: clients/python)")
     parser.add_argument("--only", nargs="+", choices=WORKLOADS, default=WORKLOADS, metavar="WORKLOAD", help=", ".join(WORKLOADS))
     parser.add_argument("--rounds", type=positive, default=5, help="runs of each workload (default: 5)")
     parser.add_argument("--seconds", type=positive, default=2, help="each program's share of a run (default: 2)")
     parser.add_argument("--tools", type=absolute, default=HERE.parents[1] / ".build/peers", help="a folder with bin/wrk (default: .build/peers)")
     options = parser.parse_args()
+    options.packages = options.packages or [HERE.parents[1] / "clients/python/src"] * len(options.programs)
+    if len(options.packages) != len(options.programs):
+        parser.error("--packages needs one folder for each program")
     prepare_process()
     with contextlib.ExitStack() as stack:
         clusters = [stack.enter_context(local_cluster(program, "--apps", "none")) for program in options.programs]

@@ -47,6 +47,14 @@ def report(*command):
         raise NoReport(f"{' '.join(words[1:4])} exited with {result.returncode}: {result.stderr.strip()[-300:]}") from None
 
 
+def python_package(text):
+    """Takes a folder like clients/python, and returns the folder from which `stormo` is imported."""
+    source = absolute(text) / "src"
+    if not (source / "stormo/__init__.py").is_file():
+        raise argparse.ArgumentTypeError(f"expected a folder with src/stormo, found {text}")
+    return source
+
+
 def positive(text):
     if (value := int(text)) < 1:
         raise argparse.ArgumentTypeError(f"expected 1 or more, found {text}")

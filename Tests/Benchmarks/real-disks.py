@@ -44,6 +44,7 @@ from figures_kit import (
     output,
     positive,
     progress,
+    python_package,
 )
 from peer_tools import TOOLS, install
 from queue_kit import prepare_process
@@ -259,6 +260,7 @@ def round_trips(text: str) -> list[float]:
 def parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("program", type=absolute)
+    parser.add_argument("--package", type=python_package, default=str(HERE.parents[1] / "clients/python"), help="the Python package (default: clients/python)")
     parser.add_argument("--tables", type=some_of(TABLES), default=list(TABLES), help="separated by commas (default: all)")
     parser.add_argument("--rows", type=some_of(ROWS), help=f"some of {', '.join(ROWS)}")
     parser.add_argument("--peers", type=some_of(PEERS), default=PEERS, help=f"some of {', '.join(PEERS)}, or '' for none (default: all)")
@@ -292,7 +294,7 @@ def main() -> None:
     options = parse_options()
     prepare_process()
     install(options.tools)
-    sys.path[:0] = map(str, [HERE.parents[1] / "clients/python/src", *options.tools.glob("python/lib/*/site-packages")])
+    sys.path[:0] = map(str, [options.package, *options.tools.glob("python/lib/*/site-packages")])
     average = "means" if options.rtt_ms else "medians"
     rates = f"Rates are of {options.tasks} tasks for {options.seconds} s, with the servers' CPU time per call"
     parts = [f"Times are {average} of {options.calls} lone calls. {rates}, on {machine()}.\n"]
