@@ -42,13 +42,15 @@ import Wire
                     isReset: false, items: due.prefix(4).map(\.item),
                     position: WatchPosition(time: time, after: nil, node: node))
             }
-            var from = position?.after == nil ? WatchPosition(time: stamp(), after: [], node: node) : position!
-            let keys = cells.keys.filter { Key(from.after!) < $0 }.sorted()
+            var from = (position?.after == nil ? nil : position) ?? WatchPosition(time: stamp(), after: [], node: node)
+            let keys = cells.keys.filter { Key(from.after ?? []) < $0 }.sorted()
             for key in keys.prefix(5) where found.contains(where: { $0.item.key == key }) { find(key) }
             let isRescan = position?.isSynced == true && position?.node == node
             from.after = keys.count > 5 || isRescan ? keys.prefix(5).last?.bytes : nil
             return WatchAnswer(
-                isReset: false, items: keys.prefix(5).map { ScanItem(key: $0, cell: cells[$0]!) }, position: from)
+                isReset: false,
+                items: keys.prefix(5).compactMap { key in cells[key].map { ScanItem(key: key, cell: $0) } },
+                position: from)
         }
     }
 
