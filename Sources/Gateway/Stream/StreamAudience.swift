@@ -24,7 +24,9 @@ struct StreamAudience<Member: Hashable & Sendable>: Audience {
 
     /// Returns false for a stream that is behind the feed, and has to read for itself first.
     mutating func join(_ member: Member, at cursor: StreamCursor) -> Bool {
-        guard cursor.position.distance(to: position) == 0 || mutation == .topicJoinsBehind else { return false }
+        var cursor = cursor
+        if mutation == .topicJoinsBehind, cursor.position.distance(to: position) > 0 { cursor.position = position }
+        guard cursor.position.distance(to: position) == 0 else { return false }
         filters[member] = cursor.filter
         seat(member, at: cursor)
         return true
@@ -110,7 +112,7 @@ struct StreamAudience<Member: Hashable & Sendable>: Audience {
         var text = StreamText()
         let isWhole = cursor.read(page, of: source, into: &text, bytesMax: bytesMax) == nil
         if text.events > 0 { outputs.deliveries.append((text, members)) }
-        guard !isWhole, mutation != .topicKeepsUnserved else { return true }
+        guard !isWhole, mutation != .topicKeepsUnserved || ahead[members[0]] != nil else { return true }
         for member in members {
             release(member)
             outputs.released.append((member, cursor.position))
