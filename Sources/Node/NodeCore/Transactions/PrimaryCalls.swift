@@ -31,11 +31,11 @@ struct PrimaryCalls {
 
     /// Whether a partition's watermark is likely to come before a transaction's holds, so that these need not wait for it.
     func isPrompt(_ partition: PartitionID, _ context: NodeContext) -> Bool {
-        primaries[partition].map { context.peers.isAvailable($0.node) } == true && isAdvancing(partition, context)
+        primaries[partition].map { context.peers.isAvailable($0.node) } != false
             && slowUntilMs[partition] ?? 0 <= context.nowMs
     }
 
-    /// Records that an attempt has held its keys in vain for the watermarks of these partitions.
+    /// Records that the primaries of these partitions have failed, or responded later than an attempt's holds.
     mutating func recordDelay(of partitions: [PartitionID], _ context: NodeContext) {
         if slowUntilMs.count >= Self.partitionsMax { slowUntilMs = [:] }
         for partition in partitions { slowUntilMs[partition] = context.nowMs + 5 * context.limits.operationTimeoutMs }
@@ -72,7 +72,10 @@ struct PrimaryCalls {
     }
 
     mutating func finish(_ call: Call, _ result: OperationResult, _ context: inout NodeContext) {
-        if result.response == nil { primaries[call.partition] = nil }
+        if result.response == nil {
+            primaries[call.partition] = nil
+            recordDelay(of: [call.partition], context)
+        }
         if result.response != nil, call.message.type == .publishTagged {
             if publishedMs.count >= Self.partitionsMax { publishedMs = [:] }
             publishedMs[call.partition] = context.nowMs
