@@ -85,7 +85,8 @@ import Wire
             try await gateway.withSecondGateway { second, _ in
                 for ((path, body, member), first) in zip(calls, firsts) {
                     let again = try await second.call("POST \(path)?retry=\(first.id)", body)
-                    #expect(first.text.contains(try #require(again.word(member), "\(again.text)")))
+                    let result = again.text.firstMatch(of: try Regex(#""\#(member)":[^,}]+"#))
+                    #expect(first.text.contains(try #require(result, "\(again.text)").0))
                 }
                 let again = try await second.call(
                     "PUT /kv/a?retry=\(put.id).0", #"{"value":1}"#, headers: ["If-None-Match: *"])
