@@ -62,6 +62,14 @@ package final class ClientSlots: Sendable {
         add(count, for: client) == nil ? Slot(slots: self, client: client, count: count) : nil
     }
 
+    /// The same, but only if half of the client's share and half of the capacity stay free.
+    func acquireIfSpare(for client: String, count: Int) -> Slot? {
+        add(count, for: client, dividingBoundsBy: 2) == nil ? Slot(slots: self, client: client, count: count) : nil
+    }
+
+    /// Whether a client that holds nothing could take its whole share.
+    var hasRoomForShare: Bool { state.withLock { $0.total + share(of: $0.capacity) <= $0.capacity } }
+
     /// Cuts `count` to one client's share, so that a single large item is not refused for ever.
     func fitting(_ count: Int) -> Int { min(count, state.withLock { share(of: $0.capacity) }) }
 
@@ -69,13 +77,13 @@ package final class ClientSlots: Sendable {
     private func share(of capacity: Int) -> Int { min(clientMax, (capacity * clientPercent + 99) / 100) }
 
     /// Returns why the slots were not added.
-    private func add(_ count: Int, for client: String) -> String? {
+    private func add(_ count: Int, for client: String, dividingBoundsBy divisor: Int = 1) -> String? {
         state.withLock { state in
             let share = share(of: state.capacity)
-            guard state.total + count <= state.capacity else {
+            guard state.total + count <= state.capacity / divisor else {
                 return "a gateway has at most \(state.capacity) \(what)"
             }
-            guard state.held[client, default: 0] + count <= share else {
+            guard state.held[client, default: 0] + count <= share / divisor else {
                 return "one client may have at most \(share) \(what) at a gateway, and \(client) would have more"
             }
             state.total += count

@@ -18,6 +18,8 @@ struct GatewayMemory: Sendable {
     private let trees: ClientSlots
     let pages: ClientSlots
     let responses: ClientSlots
+    /// Shares the memory of `responses`.
+    let events: EventMemory
     private let waitMs: UInt64
 
     init(_ limits: GatewayLimits, countRefusal: @escaping @Sendable () -> Void) {
@@ -30,6 +32,7 @@ struct GatewayMemory: Sendable {
         trees = share("parsed bodies", limits.bodyMemoryBytes / 2)
         pages = share("listings and other large reads", limits.pageMemoryBytes)
         responses = share("unread responses", limits.responseMemoryBytes)
+        events = EventMemory(sharing: responses)
         waitMs = limits.memoryWaitMs
     }
 
@@ -43,25 +46,11 @@ struct GatewayMemory: Sendable {
         try await trees.acquire(
             for: call.identity.name, count: trees.fitting(values * Self.treeValueBytes), waitMs: waitMs)
     }
-
-    /// Takes room to render and send the events of `bytes` of stored data; nil if they are small. The stream waits for as long as that
-    /// takes, because its client would only connect again.
-    func reserveEvents(bytes: Int, for client: String, unlessAtMost smallBytes: Int = Self.smallBytesMax) async throws
-        -> ClientSlots.Slot?
-    {
-        guard bytes > smallBytes else { return nil }
-        return try await responses.acquire(for: client, count: responses.fitting(Self.copies * bytes), waitMs: nil)
-    }
-
-    /// The same without waiting; nil if there is no room.
-    func reserveEventsIfFree(bytes: Int, for client: String) -> ClientSlots.Slot? {
-        responses.acquireIfFree(for: client, count: responses.fitting(Self.copies * bytes))
-    }
 }
 
 extension ClientSlots {
     /// Takes slots as soon as they are free. Throws 503 after `waitMs`, if that is given.
-    fileprivate func acquire(for client: String, count: Int, waitMs: UInt64?) async throws -> Slot {
+    func acquire(for client: String, count: Int, waitMs: UInt64?) async throws -> Slot {
         let deadlineMs = waitMs.map { SystemClock.monotonicMs + $0 } ?? .max
         var backoff = Backoff(pauseMs: 2...100)
         while SystemClock.monotonicMs < deadlineMs {

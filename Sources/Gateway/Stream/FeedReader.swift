@@ -61,7 +61,7 @@ struct FeedReader: StreamReader {
             if feed.isOfApplication,
                 cursor.position.distance(to: target) > limits.streamResumeRecordsMax + limits.streamQueueMax
             {
-                feed.drop(sink)
+                feed.feeds.drop(sink)
                 break
             }
             let before = cursor.position

@@ -125,14 +125,6 @@ final class LiveFeed: Sendable {
         markAlone(sink)
     }
 
-    /// Cuts off a client of an application that does not keep up.
-    func drop(_ sink: StreamSink) {
-        guard !sink.isEnded else { return }
-        feeds.metrics.count(.streamClientsDropped)
-        sink.end()
-        sink.writer.channel.close(promise: nil)
-    }
-
     /// Returns a page with this offset. Otherwise it has one read, and wakes the stream then.
     func page(of partition: FeedPartition, at offset: Offset, for sink: StreamSink) -> RecordPage? {
         if let first = state.withLock({ $0.firstOffsets[partition] }), offset < first {
@@ -250,7 +242,7 @@ final class LiveFeed: Sendable {
             if volume.records - stalled.records > limits.streamQueueMax
                 || volume.bytes - stalled.bytes > limits.streamQueueBytesMax
             {
-                drop(sink)
+                feeds.drop(sink)
             }
         }
         feeds.pages.withLock { $0.expire(nowMs: SystemClock.monotonicMs) }

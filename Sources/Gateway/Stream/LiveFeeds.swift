@@ -1,4 +1,5 @@
 import Logging
+import NIOCore
 import StormoClient
 import Synchronization
 import Wire
@@ -132,6 +133,14 @@ final class LiveFeeds: Sendable {
         guard error.isOutage, call.acceptsEventStream else { throw Problem(error) }
         reportStall(of: source, error)
         return .events { writer in try await writer.send(ServerSentEvent.opening(id: id)) }
+    }
+
+    /// Cuts off a client that does not keep up. It can resume.
+    func drop(_ sink: StreamSink) {
+        guard !sink.isEnded else { return }
+        metrics.count(.streamClientsDropped)
+        sink.end()
+        sink.writer.channel.close(promise: nil)
     }
 
     /// Ends all streams, and refuses new ones.

@@ -1,3 +1,5 @@
+import NIOCore
+import Synchronization
 import WireTransport
 
 /// How much a stream outside its audience may send at a time, and the memory that it holds for that.
@@ -27,10 +29,10 @@ struct StreamPace {
         bytesMax = feeds.limits.streamPartBytes
     }
 
-    /// Makes room for a longer text, if the memory is free.
-    mutating func reserveIfFree(_ wantedBytes: Int) {
+    /// Makes room for a longer text, if the gateway can spare it.
+    mutating func reserveIfSpare(_ wantedBytes: Int) {
         let bytes = min(wantedBytes, Self.reservedBytesMax)
-        guard bytes > bytesMax, let slot = feeds.memory.reserveEventsIfFree(bytes: bytes, for: client) else { return }
+        guard bytes > bytesMax, let slot = feeds.memory.events.reserveIfSpare(bytes: bytes, for: client) else { return }
         release()
         (bytesMax, memory) = (bytes, slot)
     }
@@ -39,10 +41,10 @@ struct StreamPace {
     mutating func reserve(_ neededBytes: Int?) async throws {
         release()
         guard let neededBytes else { return }
-        reserveIfFree(max(neededBytes, feeds.limits.topicStreamBytesMax))
+        reserveIfSpare(max(neededBytes, feeds.limits.topicStreamBytesMax))
         guard neededBytes > bytesMax else { return }
         release()
-        memory = try await feeds.memory.reserveEvents(bytes: neededBytes, for: client, unlessAtMost: 0)
+        memory = try await feeds.memory.events.reserve(bytes: neededBytes, for: client)
         bytesMax = neededBytes
     }
 
@@ -57,9 +59,38 @@ struct StreamPace {
         guard !text.bytes.isEmpty else { return }
         sentMs = nowMs
         if countsEvents { feeds.metrics.count(.streamEvents, by: UInt64(text.events)) }
-        let chunk = StreamChunk(exchange(&text.bytes, with: []))
+        if text.bytes.count <= feeds.limits.streamPartBytes { release() }
+        guard let slot = memory.take() else {
+            return try await write([StreamChunk(exchange(&text.bytes, with: []))], drain: drain)
+        }
+        release()
+        let (chunk, releaseText) = feeds.memory.events.hold(exchange(&text.bytes, with: []), in: slot, for: client)
+        defer { releaseText() }
+        // TLS makes a copy for each connection, so it gets one part at a time.
+        let parts = sink.writer.isPlain ? [chunk] : chunk.parts(of: bytesMax, for: sink.writer.framing)
+        let watchdog = scheduleDrop()
+        defer { watchdog.cancel() }
+        try await write(parts, drain: drain)
+    }
+
+    private func write(_ parts: [StreamChunk], drain: (() async throws -> Void)?) async throws {
+        // An ended stream takes no further part, and nothing may follow half a chunk.
+        defer { if parts.count > 1, sink.isEnded { sink.writer.channel.close(promise: nil) } }
         try await sink.writer.access?.check()
-        guard await !StreamSink.write([(sink, chunk)]).isEmpty else { return }
-        if let drain { try await drain() } else { try await sink.drain() }
+        for part in parts where await !StreamSink.write([(sink, part)]).isEmpty {
+            if let drain { try await drain() } else { try await sink.drain() }
+        }
+    }
+
+    /// Drops the stream once its client has read nothing for a while, and another stream waits for its memory.
+    private func scheduleDrop() -> RepeatedTask {
+        let earlier = Mutex<UInt64?>(nil)
+        let period = TimeAmount.milliseconds(Int64(feeds.limits.streamStallMs))
+        return sink.writer.channel.eventLoop.scheduleRepeatedTask(initialDelay: .zero, delay: period) {
+            [sink, client, feeds] _ in
+            let acknowledged = sink.acknowledgedBytes
+            let hasRead = earlier.withLock { exchange(&$0, with: acknowledged) } != acknowledged
+            if !hasRead, feeds.memory.events.isWanted(from: client) { feeds.drop(sink) }
+        }
     }
 }

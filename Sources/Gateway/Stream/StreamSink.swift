@@ -3,7 +3,7 @@ import NIOCore
 import Synchronization
 
 /// Bytes of a stream's body, framed once for all connections that get them.
-struct StreamChunk: Sendable {
+struct StreamChunk: Equatable, Sendable {
     private let framed: ByteBuffer
     private let plain: ByteBuffer
 
@@ -18,13 +18,28 @@ struct StreamChunk: Sendable {
         plain = buffer.getSlice(at: size.utf8.count, length: bytes.count) ?? ByteBuffer()
     }
 
+    private init(part: ByteBuffer) { (framed, plain) = (part, part) }
+
+    static func == (left: StreamChunk, right: StreamChunk) -> Bool { left.framed == right.framed }
+
     func buffer(for framing: ResponseFraming) -> ByteBuffer { framing.isHTTP10 ? plain : framed }
+
+    /// The same bytes in parts of at most `bytesMax`, without a copy.
+    func parts(of bytesMax: Int, for framing: ResponseFraming) -> [StreamChunk] {
+        var (rest, parts) = (buffer(for: framing), [StreamChunk]())
+        while rest.readableBytes > 0, let part = rest.readSlice(length: min(bytesMax, rest.readableBytes)) {
+            parts.append(StreamChunk(part: part))
+        }
+        return parts
+    }
 }
 
 /// The connection of one stream. Its own task writes to it while it is behind, and its feed while that task waits.
 final class StreamSink: Hashable, Sendable {
     /// How many connections an event loop writes to before it serves other requests again.
     private static let writesAtOnce = 1_024
+    /// The place of `tcpi_bytes_acked` in Linux's `tcp_info`, in words of eight bytes. Glibc's structure ends before it.
+    private static let acknowledgedIndex = 15
 
     private struct State {
         var isWoken = false
@@ -73,6 +88,16 @@ final class StreamSink: Hashable, Sendable {
 
     /// Returns when the socket has taken all that was written.
     func drain() async throws { try await writer.channel.writeAndFlush(ByteBuffer()).get() }
+
+    /// The bytes of the connection that the client's host has taken. Only the event loop may ask.
+    var acknowledgedBytes: UInt64 {
+        var info = [UInt64](repeating: 0, count: Self.acknowledgedIndex + 1)
+        var length = socklen_t(info.count * MemoryLayout<UInt64>.size)
+        _ = try? writer.channel.pipeline.syncOperations.withUnsafeTransportIfAvailable(of: NIOBSDSocket.Handle.self) {
+            getsockopt($0, Int32(IPPROTO_TCP), TCP_INFO, &info, &length)
+        }
+        return info[Self.acknowledgedIndex]
+    }
 
     // MARK: Writing
 

@@ -95,7 +95,8 @@ class Crowd:
     def read_until(self, what, condition, streams):
         deadline = time.monotonic() + kit.PATIENCE_SECONDS
         while streams := [stream for stream in streams if not condition(stream)]:
-            assert time.monotonic() < deadline, f"{len(streams)} streams waited in vain until {what}"
+            ended = sum(stream.has_ended for stream in streams)
+            assert time.monotonic() < deadline, f"{len(streams)} streams, of which {ended} have ended, waited in vain until {what}"
             for key, _ in self.selector.select(0.1):
                 key.data.read()
                 if key.data.has_ended:

@@ -2,6 +2,7 @@
 
 import collections
 import contextlib
+import re
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -220,3 +221,44 @@ def test_watches_that_are_not_read_delay_nobody_stay_within_the_memory_and_end_w
         for stream in idle[len(slow) :]:
             stream.socket.close()
     assert [stream.path for stream in (*slow, *reading) if went_back(stream)] == []
+
+
+def test_unread_watches_of_different_large_values_end_only_when_a_reader_needs_their_memory(cluster):
+    gateway = kit.Gateway(cluster, "--memory", "256MiB")
+    cluster.gateways.append(gateway)
+    kit.eventually(gateway.is_ready)
+    idle, reading = [Stream(f"/watch?key=unread/{number}") for number in range(8)], Stream("/watch?key=read")
+
+    def dropped():
+        metrics = httpx.get(f"{gateway.url}/metrics", trust_env=False).text
+        return int(re.search(r"^stormo_gateway_stream_clients_dropped_total (\d+)", metrics, re.MULTILINE)[1])
+
+    def value(number):
+        return f"{number:02}".ljust(900 << 10, "x")
+
+    def write(client, streams):
+        # Ten values exceed what the kernel buffers for a connection.
+        for number in range(10):
+            for key in (*(stream.path.partition("=")[2] for stream in streams), "read"):
+                client.put(key, value(number))
+            crowd.read_until("the reader has the value", lambda stream, n=number: stream.latest == {"read": value(n)}, [reading])
+
+    with Crowd() as crowd, connect(cluster.gateways[0]) as client:
+        for stream in idle:
+            stream.connect(gateway, receive_bytes=4096)
+            while not stream.status:
+                stream.read()
+        open_all(crowd, [reading], gateway)
+        write(client, idle[:1])
+        assert dropped() == 0
+        write(client, idle)
+        assert dropped() > 0
+        for stream in idle:
+            crowd.add(stream)
+
+        def has_last_value(stream):
+            return list(stream.latest.values()) == [value(9)]
+
+        crowd.read_until("each has ended or caught up", lambda stream: stream.has_ended or has_last_value(stream), idle)
+        crowd.open([stream for stream in idle if stream.has_ended], gateway)
+        crowd.read_until("the dropped ones have resumed", has_last_value, idle)

@@ -204,7 +204,7 @@ struct KeyReader: StreamReader {
         var text = StreamText()
         var neededBytes = place.read(cell, of: key, for: view, origin: origin, into: &text, bytesMax: pace.bytesMax)
         if let bytes = neededBytes {
-            pace.reserveIfFree(bytes)
+            pace.reserveIfSpare(bytes)
             neededBytes = place.read(cell, of: key, for: view, origin: origin, into: &text, bytesMax: pace.bytesMax)
         }
         isStale = neededBytes != nil

@@ -123,7 +123,7 @@ struct PrefixReader: StreamReader {
         case .apart: return .ask
         case .behind(let events):
             var text = StreamText()
-            pace.reserveIfFree(events.reduce(0) { $0 + $1.change.eventBytesMax })
+            pace.reserveIfSpare(events.reduce(0) { $0 + $1.change.eventBytesMax })
             let neededBytes = place.read(events, for: view, into: &text, bytesMax: pace.bytesMax)
             return .send(text, neededBytes: text.bytes.isEmpty ? neededBytes : nil)
         }
@@ -135,7 +135,7 @@ struct PrefixReader: StreamReader {
     private mutating func readAnswer() -> Step {
         guard let answer = answer.take() else { return .ask }
         var text = StreamText()
-        pace.reserveIfFree(answer.items.reduce(0) { $0 + WatchEvent.Change($1).eventBytesMax })
+        pace.reserveIfSpare(answer.items.reduce(0) { $0 + WatchEvent.Change($1).eventBytesMax })
         let neededBytes = place.read(answer, for: view, into: &text, bytesMax: pace.bytesMax)
         return .send(text, neededBytes: text.bytes.isEmpty ? neededBytes : nil)
     }
