@@ -119,6 +119,9 @@ class _Shell:
         if ended:
             task.add_done_callback(lambda _: ended())
 
+    def defer(self, seconds: float, start: Callable[[], object]) -> Callable[[], object]:
+        return asyncio.get_running_loop().call_later(seconds, start).cancel
+
     async def advance(self, plan: AnyPlan, error: BaseException | None = None) -> Any:
         """Performs a plan's effects, and returns its next `Emit` or its `Done`."""
         result: object = None

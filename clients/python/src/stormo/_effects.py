@@ -142,6 +142,9 @@ class Runtime(Protocol):
     def spawn(self, plan: Plan[None], ended: Callable[[], object] | None = None) -> None:
         """Runs a plan in the background. Calls `ended` however the plan ends, even if it never began."""
 
+    def defer(self, seconds: float, start: Callable[[], object]) -> Callable[[], object]:
+        """Calls `start` within `seconds`, unless the returned function is called first."""
+
 
 class Disconnected(Exception):
     """A `Send` or `Read` failed in the network."""

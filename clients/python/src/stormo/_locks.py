@@ -64,6 +64,7 @@ class _Lease:
         self._ended = session.runtime.make_signal()
         # Removing the entry, which is atomic, grants the right to report the loss.
         self._unreported = {"loss": True}
+        self._cancel_start: Callable[[], object] = lambda: None
         self.lock = Lock(name, token, session.runtime.make_signal(), self._is_valid)
 
     def _is_valid(self) -> bool:
@@ -87,6 +88,16 @@ class _Lease:
             return False
         self._began_at = sent_at
         return self._is_valid()
+
+    def start_renewing(self, on_lost: Callable[[], object] | None) -> None:
+        """Most locks are released before there is anything to renew or to check, and then need no background work."""
+        runtime = self._session.runtime
+
+        def spawn() -> None:
+            runtime.spawn(self.keep_renewing(on_lost))
+            runtime.spawn(self.watch_expiry(on_lost))
+
+        self._cancel_start = runtime.defer(min(EXPIRY_CHECK_INTERVAL, self.seconds_until_renewal()), spawn)
 
     def keep_renewing(self, on_lost: Callable[[], object] | None) -> Plan[None]:
         reason = _TOO_LATE
@@ -127,6 +138,7 @@ class _Lease:
 
     def stop_renewing(self) -> None:
         self._ended.set()
+        self._cancel_start()
 
     def release(self) -> Plan[bool]:
         """Ends the lease, and returns whether it was held until now. A lease that cannot be released expires."""
@@ -211,8 +223,7 @@ def lock(
     holder = f"{socket.gethostname()}:{os.getpid()}" if owner is None else owner
     lease = yield from session.outlast(f"the lock {name!r}", partial(_acquire, session, name, holder, ttl, until, _Waiter()), until)
     try:
-        session.runtime.spawn(lease.keep_renewing(on_lost))
-        session.runtime.spawn(lease.watch_expiry(on_lost))
+        lease.start_renewing(on_lost)
         yield Emit(lease.lock)
     except (Closing, GeneratorExit):
         # The block may still be running, so the lease expires instead of passing to another owner at once.

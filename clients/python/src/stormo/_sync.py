@@ -72,6 +72,11 @@ class _Shell:
     def spawn(self, plan: Plan[None], ended: Callable[[], object] | None = None) -> None:
         self._background.start(lambda: self.advance(plan), ended or (lambda: None))
 
+    def defer(self, seconds: float, start: Callable[[], object]) -> Callable[[], object]:
+        # A timer would need a thread itself.
+        start()
+        return lambda: None
+
     def advance(self, plan: AnyPlan, error: BaseException | None = None) -> Any:
         """Performs a plan's effects, and returns its next `Emit` or its `Done`."""
         result: object = None
