@@ -17,6 +17,7 @@ final class StreamAccess: Hashable, Sendable {
 
     /// Checks them all, and returns those that have failed.
     static func findLost(among accesses: [StreamAccess]) async -> Set<StreamAccess> {
+        if accesses.count == 1 { return (try? await accesses[0].check()) == nil ? [accesses[0]] : [] }
         let share = max(1, (accesses.count + checksAtOnce - 1) / checksAtOnce)
         let parts = stride(from: 0, to: accesses.count, by: share).map { accesses[$0...].prefix(share) }
         let lost = await pipelined(parts, inFlightMax: checksAtOnce) { part -> [StreamAccess] in

@@ -9,13 +9,17 @@ struct StreamChunk: Equatable, Sendable {
 
     init(_ bytes: [UInt8]) {
         precondition(!bytes.isEmpty, "an empty chunk would end the stream")
-        let size = "\(String(bytes.count, radix: 16))\r\n"
-        var buffer = ByteBufferAllocator().buffer(capacity: size.utf8.count + bytes.count + 2)
-        buffer.writeString(size)
+        let digits = (Int.bitWidth - bytes.count.leadingZeroBitCount + 3) / 4
+        var buffer = ByteBufferAllocator().buffer(capacity: digits + bytes.count + 4)
+        for place in (0..<digits).reversed() {
+            let digit = UInt8(bytes.count >> (4 * place) & 15)
+            buffer.writeInteger(digit + (digit < 10 ? UInt8(ascii: "0") : UInt8(ascii: "a") - 10))
+        }
+        buffer.writeStaticString("\r\n")
         buffer.writeBytes(bytes)
         buffer.writeStaticString("\r\n")
         framed = buffer
-        plain = buffer.getSlice(at: size.utf8.count, length: bytes.count) ?? ByteBuffer()
+        plain = buffer.getSlice(at: digits + 2, length: bytes.count) ?? ByteBuffer()
     }
 
     private init(part: ByteBuffer) { (framed, plain) = (part, part) }
@@ -130,19 +134,25 @@ final class StreamSink: Hashable, Sendable {
         guard !isEnded, !writer.framing.omitsBody else { return true }
         var rest = chunk.buffer(for: writer.framing)
         // The channel's pipeline and queue would add a quarter to the cost. Only its event loop closes the socket.
-        if let socket = idleSocket, writer.channel.isActive {
+        if let socket = findIdleSocket() {
             let sent = rest.withUnsafeReadableBytes { send(socket, $0.baseAddress, $0.count, Int32(MSG_NOSIGNAL)) }
             guard sent < rest.readableBytes else { return true }
             rest.moveReaderIndex(forwardBy: max(0, sent))
         }
         writer.channel.writeAndFlush(rest, promise: nil)
-        let isTaken = (try? writer.channel.syncOptions?.getOption(.bufferedWritableBytes)) == 0
         idleSocket = nil
-        if isTaken, writer.isPlain {
+        return isIdle
+    }
+
+    private var isIdle: Bool { (try? writer.channel.syncOptions?.getOption(.bufferedWritableBytes)) == 0 }
+
+    private func findIdleSocket() -> NIOBSDSocket.Handle? {
+        guard writer.isPlain, writer.channel.isActive else { return nil }
+        if idleSocket == nil, isIdle {
             idleSocket = try? writer.channel.pipeline.syncOperations.withUnsafeTransportIfAvailable(
                 of: NIOBSDSocket.Handle.self
             ) { $0 }
         }
-        return isTaken
+        return idleSocket
     }
 }
