@@ -65,6 +65,27 @@ import Wire
         #expect(try scene.publish(["b"]) == 1)
     }
 
+    @Test(arguments: [800, 3_000] as [UInt64])
+    func `a disk counts as stalled from a sync that outlasts a request until a quick one, without clients`(
+        syncMs: UInt64
+    ) throws {
+        let scene = try TopicScene()
+        func stalled() -> [UInt64?] {
+            (0..<3).map {
+                if case .stats(let stats)? = scene.ask($0, .statsRequest) { stats[.diskStalled] } else { nil }
+            }
+        }
+        for node in 0..<3 { scene.cluster.setSync(of: node, toMs: syncMs) }
+        write(scene, through: 0, forMs: 5_000)
+        for _ in 0..<20 {
+            scene.cluster.run(forMs: 1_100)
+            #expect(stalled() == Array(repeating: syncMs > 2_000 ? 1 : 0, count: 3))
+        }
+        for node in 0..<3 { scene.cluster.setSync(of: node, toMs: nil) }
+        scene.cluster.run(forMs: 5_000)
+        #expect(stalled() == [0, 0, 0])
+    }
+
     @Test func slowNodesDoNotKeepEachOtherWriting() throws {
         var limits = CoreLimits()
         limits.ballotCeilingUpkeepMs = 2_000

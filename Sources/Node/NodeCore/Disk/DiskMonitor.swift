@@ -22,11 +22,13 @@ struct DiskMonitor {
     private var withdrawalsTotal: UInt64 = 0
     /// Whether the last tick found a disk that takes no writes.
     private var isReadOnly = false
+    /// Whether the last tick found a sync that outlasts a request.
+    private var isStalled = false
 
     init(limits: CoreLimits.Disk) { self.limits = limits }
 
     /// Whether `tick` has nothing to do.
-    var isIdle: Bool { syncs.waitMs == nil && withdrawals.isEmpty && !isReadOnly }
+    var isIdle: Bool { syncs.waitMs == nil && withdrawals.isEmpty && !isReadOnly && !isStalled }
 
     // MARK: The own disk
 
@@ -57,6 +59,11 @@ struct DiskMonitor {
     /// Compares the disk with the peers' while it is slow. Returns whether a node has withdrawn or returned.
     mutating func tick(_ context: inout NodeContext) -> Bool {
         syncs.advance(to: context.nowMs)
+        isStalled =
+            max(syncs.waitMs ?? 0, syncs.last?.tookMs ?? 0) >= context.limits.operationTimeoutMs
+            && context.store.readOnlyReason == nil
+        // Only another sync can show that the disk is back, and no client may be writing.
+        if isStalled, syncs.waitMs == nil { context.writeProbeEntry() }
         let (own, before) = (context.identity.id, context.peers.withdrawn)
         let slowMs = slowSyncMs(context)
         // A node that can give out no ballot leaves its clients and partitions in the same way.
@@ -164,6 +171,7 @@ struct DiskMonitor {
         syncs.gauges(nowMs: context.nowMs) + [
             Statistic.withdrawn.item(context.isWithdrawn ? 1 : 0),
             Statistic.withdrawals.item(withdrawalsTotal),
+            Statistic.diskStalled.item(isStalled ? 1 : 0),
             Statistic.trailing.item(context.peers.isTrailing(context.identity.id) ? 1 : 0),
         ]
     }

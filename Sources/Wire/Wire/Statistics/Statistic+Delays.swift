@@ -10,6 +10,8 @@ extension Statistic {
     package static let recentSlowSyncMs = Statistic("recent_slow_sync_ms", "Average time of a sync in those intervals.")
     package static let syncWaitMs = Statistic(
         "sync_wait_ms", "Time that the current sync of the journal has taken so far.")
+    package static let diskStalled = Statistic(
+        "disk_stalled", "1 while the current or the last sync of the journal has taken longer than a request may.")
     package static let withdrawn = Statistic(
         "withdrawn", "1 while the node leaves its clients and partitions to the others, because its disk is slow.")
     package static let withdrawals = Statistic("withdrawals_total", "Times the node has withdrawn.")
@@ -40,5 +42,6 @@ extension Statistic {
         recentPauses, recentPausedMs, recentPausesIn10s, recentSlowSyncIntervals, recentSlowSyncMs, syncWaitMs,
         withdrawn, withdrawals, recentPauseAgeMs, recentInSyncChanges, recentInSyncIntervals, recentInSyncPartitions,
         recentInSyncAgeMs, recentRequestP99Us, recentSlowIntervals, recentSlowAgeMs, trailing, distant,
+        diskStalled,
     ]
 }
