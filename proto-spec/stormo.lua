@@ -211,6 +211,7 @@ local messages = {
     [121] = {number = 121, name = "extentsRequest", answers = {"extents"}, fields = {{name = "partitions", type = "partition", list = 4096}}},
     [122] = {number = 122, name = "extents", fields = {{name = "logs", type = "servedLog", list = 4096}}},
     [123] = {number = 123, name = "topicCopiesRequest", answers = {"scanAnswer"}, fields = {{name = "after", type = "prefix"}}},
+    [124] = {number = 124, name = "queueCopiesRequest", answers = {"scanAnswer"}, fields = {{name = "after", type = "prefix"}}},
     [126] = {number = 126, name = "timeRequest", answers = {"timeReading"}},
     [127] = {number = 127, name = "timeReading", fields = {{name = "host_ms", type = "clock"}, {name = "time_ms", type = "clock"}, {name = "decided_ms", type = "clock"}, {name = "floor_ms", type = "clock"}, {name = "is_floor_agreed", type = "bool"}, {name = "leads", type = "leads"}}},
     [128] = {number = 128, name = "ping", answers = {"pong"}},

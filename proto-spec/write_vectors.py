@@ -219,6 +219,7 @@ FRAMES = [
     ("release of a held key", "release", {"key": "61", "attempt": LATER, "planned": CAS_CELL}, {"request_id": 10}),
     ("publishTagged", "publishTagged", {"partition": PARTITION, "from": 9, "batch": SENT_BATCH}, {"request_id": 10}),
     ("topicCopiesRequest", "topicCopiesRequest", {"after": ""}, {"request_id": 10}),
+    ("queueCopiesRequest", "queueCopiesRequest", {"after": ""}, {"request_id": 10}),
     ("extentsRequest", "extentsRequest", {"partitions": [{"topic": 7, "index": 5}]}, {"request_id": 10}),
     ("extents", "extents", {"logs": [{"partition": {"topic": 7, "index": 5}, "epoch": 2, "extent": {"first_offset": 3, "high_watermark": 9, "bytes": 640}}]}, {"request_id": 10}),
     ("produce", "produce", {"partition": PARTITION, "batch": SENT_BATCH}, {"request_id": 10}),

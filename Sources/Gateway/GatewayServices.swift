@@ -12,7 +12,7 @@ final class GatewayServices: Sendable {
     let computedKeys: [any ComputedKeys]
     /// See ``GatewayExtension/recordKeys``.
     let recordKeys: [String: @Sendable (Record) -> Record]
-    let health: HealthMonitor
+    let health: SharedAnswer<ClusterHealth>
     /// The view behind `/cluster` and `/metrics`. Concurrent requests share it, so a gateway surveys the cluster once at a time.
     let clusterView: SharedAnswer<ClusterAnswers>
     let accounts: AccountDirectory
@@ -64,7 +64,7 @@ final class GatewayServices: Sendable {
         writeIDs = WriteIDOffer(client: client)
         sqsMoves = MoveTaskRunner(client: client, logger: context.logger)
         clusterView = SharedAnswer(maxAgeMs: 0) { try await ClusterAnswers(from: client, includesGroups: true) }
-        health = HealthMonitor(client: client, maxAgeMs: limits.healthMs)
+        health = SharedAnswer(maxAgeMs: limits.healthMs) { ClusterHealth(try? await ClusterAnswers(ofNodes: client)) }
         // Credentials expire as dated timers fire, so a brief leap of the clocks ends none.
         let settledMs = { @Sendable in
             let timeMs = client.clusterTimeMs

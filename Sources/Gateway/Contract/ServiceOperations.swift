@@ -20,14 +20,16 @@ extension Operation {
     static let health = Operation(
         "getHealth", .service, "Returns the health of the cluster.",
         answers: [
-            .json(.health, "every key range has a quorum"),
-            .json(.health, "at least one key range has no quorum", status: .serviceUnavailable),
+            .json(.health, "every key can be read and written"),
+            .json(
+                .health, "some keys cannot be read or written, or the gateway reaches no node",
+                status: .serviceUnavailable),
         ])
 
     static let ready = Operation(
         "getReady", .service, "Returns whether this gateway can serve requests, for load balancers.",
         details:
-            "A gateway is ready when it reaches the cluster. Use `/health` to find out whether the cluster has a quorum.",
+            "A gateway is ready when it reaches a node, and the check makes no read. Use `/health` to find out whether the cluster has a quorum.",
         answers: [
             .json(.readiness, "the gateway is ready"),
             .json(.readiness, "the gateway is not ready, or is shutting down", status: .serviceUnavailable),
@@ -131,7 +133,7 @@ extension Operation {
                     .required("notes", .list(.text)),
                     .optional(
                         "failures_tolerated", .count.orNull,
-                        "How many nodes can fail while every key and topic stays available."),
+                        "How many further nodes can fail while every key and topic stays available."),
                     .required("ring", .map(.any).orNull),
                     .required("nodes", .list(.map(.any))),
                     .required(
@@ -145,7 +147,7 @@ extension Operation {
                     .required("groups", .list(.map(.any)).orNull),
                     .optional("queues", .list(.queue).orNull),
                     .optional("backup", backups.orNull, "Null if it could not be read."),
-                    .required("others", .list(.text), "Gateways and agents."),
+                    .required("others", .list(.text), "Living nodes that hold no keys."),
                 ]))
         ])
 

@@ -48,8 +48,10 @@ enum GatewayExposition {
         let name = "stormo_cluster_problems"
         out.begin(name, .gauge, "Problems of the cluster that need action, by kind, as stormo doctor finds them.")
         for kind in Diagnosis.Problem.Kind.allCases where kind != .applicationStopped {
+            // Other gateways may well serve all data, so one that is cut off must not raise the alert about it.
+            let severity = kind == .gatewayCutOff ? .degraded : kind.severity
             out.sample(
-                name, [("kind", kind.rawValue), ("severity", kind.severity.rawValue)],
+                name, [("kind", kind.rawValue), ("severity", severity.rawValue)],
                 problems.count { $0.kind == kind })
         }
     }

@@ -76,7 +76,7 @@ struct ClusterRoutes {
                 }
             }
             writer.strings("notes", diagnosis.notes)
-            writer.member("failures_tolerated", Redundancy(answers).failuresTolerated)
+            writer.member("failures_tolerated", diagnosis.model.failuresTolerated)
             writer.name("backup")
             if let backups = answers.backups { writer.backups(backups) } else { writer.null() }
             writer.name("ring")
@@ -105,7 +105,7 @@ struct ClusterRoutes {
                 }
             }
             writer.name("topics")
-            writer.topics(answers, labels)
+            writer.topics(answers, diagnosis.model, labels)
             writer.name("groups")
             if let groups = answers.groups { writer.groups(groups) } else { writer.null() }
             writer.name("queues")
@@ -255,9 +255,8 @@ extension JSONWriter {
         }
     }
 
-    fileprivate mutating func topics(_ answers: ClusterAnswers, _ labels: NodeLabels) {
+    fileprivate mutating func topics(_ answers: ClusterAnswers, _ model: Availability, _ labels: NodeLabels) {
         guard let topics = try? answers.topics.get() else { return null() }
-        let health = PartitionHealth(answers)
         array { writer in
             for topic in topics.sorted(by: { $0.name < $1.name }) {
                 writer.object { writer in
@@ -267,11 +266,11 @@ extension JSONWriter {
                     writer.name("partitions")
                     writer.array { writer in
                         for partition in topic.partitions {
-                            let missing = health.missing(of: partition)
+                            let missing = model.missing(of: partition)
                             writer.object {
                                 $0.member("index", partition.index)
                                 $0.member("primary", partition.extent == nil ? nil : labels[partition.primary])
-                                if answers.isUnknown(partition) { $0.member("unknown", true) }
+                                if model.state(of: partition, in: topic) == .unknown { $0.member("unknown", true) }
                                 $0.member("replicas", partition.replicas.count)
                                 $0.strings("missing", missing.map { labels[$0] })
                             }

@@ -21,7 +21,7 @@ struct ServiceRoutes {
     }
 
     private func health(_ call: Call) async -> Response {
-        var health = await services.health.health()
+        var health = (try? await services.health.value()) ?? ClusterHealth(nil)
         let problems = services.extensions.flatMap(\.problems).compactMap { $0() }
         if health.status == .ok, problems.contains(where: \.isDegrading) { health.status = .degraded }
         return Response.object(status: health.status == .unavailable ? .serviceUnavailable : .ok) {
@@ -45,7 +45,7 @@ struct ServiceRoutes {
         if services.isDraining {
             (isReady, reason) = (false, "draining")
         } else {
-            isReady = await services.health.health().isReachable
+            isReady = services.client.reachesCluster
             reason = isReady ? "ready" : "cluster unreachable"
         }
         return Response.object(
@@ -113,7 +113,7 @@ struct ServiceRoutes {
             metrics: services.metrics, streams: services.streams,
             client: client.statistics + Credentials.statistics(of: credentials) + ProcessStatistics.items,
             nodes: answers?.statistics ?? [],
-            problems: answers.map { ClusterDiagnosis($0).problems }, groups: answers?.groups,
+            problems: answers.map { ClusterDiagnosis($0).problems } ?? [.gatewayCutOff], groups: answers?.groups,
             queues: answers?.queues, workers: workers, backups: answers?.backups, tokenValidMs: tokenMs,
             applications: services.extensions.compactMap(\.metrics))
         return .text(text, type: "text/plain; version=0.0.4; charset=utf-8")

@@ -90,7 +90,8 @@ function showFindings() {
     const isFragile = overview.failures_tolerated === 0;
     setData(document.body, "redundancy", isFragile ? "none" : "some");
     const ok = isFragile ? "Tolerates no failure" : "All is well";
-    setText(byId("verdict"), { ok, degraded: count, down: "Data cannot be used" }[severity] ?? severity);
+    const down = problems.some(({ kind }) => kind === "gateway_cut_off") ? "This gateway reaches no node" : "Data cannot be used";
+    setText(byId("verdict"), { ok, degraded: count, down }[severity] ?? severity);
     setText(byId("verdict-detail"), `cluster ${name}${others.length > 0 ? `, with ${others.join(", ")}` : ""}`);
     setText(byId("backup"), backupText(overview.backup));
     const items = [

@@ -459,7 +459,7 @@ package struct Node {
         case .signalRequest(let ask): context.signals.wait(ask, for: channel, request, nowMs: context.nowMs)
         case .describeTopics(let order): topics.describeTopics(order.name, for: channel, request, &context)
         case .extentsRequest(let ask): context.reply(channel, request, .extents(partitions.extents(of: ask.partitions)))
-        case .topicCopiesRequest(let ask): context.listTopicCopies(ask, header, from: peer, on: channel)
+        case .topicCopiesRequest, .queueCopiesRequest: context.listCopies(message, header, from: peer, on: channel)
         case .electPrimary(let order): topics.electPrimary(order, for: channel, request, &context)
         case .produce(let produce): partitions.produce(produce, for: channel, request, &context)
         case .fetch(let fetch): partitions.fetch(fetch, for: channel, request, &context)

@@ -1,13 +1,13 @@
 package import StormoClient
 package import Wire
+import WireTransport
 
 /// What the nodes of a cluster answer when somebody wants to know how they are.
 package struct ClusterAnswers: Sendable {
-    /// A node that others have not heard for longer is not counted on, in milliseconds: nodes speak several times a second.
-    static let silentMsMax: UInt64 = 2_000
-
     /// The cluster as one node sees it.
     package var cluster: ClusterState
+    /// Whether the asking process reaches no node. Then only the ring that it has last heard of is known.
+    package var isCutOff = false
     /// The statistics of every member of the ring, or why it did not give them.
     package var statistics: [NodeReport] = []
     /// How the nodes that answer find each other.
@@ -26,6 +26,8 @@ package struct ClusterAnswers: Sendable {
     package var survivingTopics: SurvivingTopics?
     /// All work queues; nil when they are not known.
     package var queues: [QueueInfo]? = []
+    /// Those queues that can be named, also while no listing succeeds.
+    package var queuePlaces: [QueuePlace] = []
     /// All consumer groups, if they were asked for; nil when they are not known.
     package var groups: [GroupState]? = []
     /// See `ClusterContents.groupsIdleMs`.
@@ -42,44 +44,72 @@ package struct ClusterAnswers: Sendable {
     /// Answers put together by hand.
     package init(cluster: ClusterState) { self.cluster = cluster }
 
-    /// Asks all nodes at the same time.
+    /// Asks only how the nodes are and whom they reach, which needs no quorum and no disk.
+    package init(ofNodes client: StormoClient) async throws(ClientError) {
+        guard let known = client.cluster else { throw .unreachable("no node has answered yet") }
+        cluster = known
+        guard known.ring != nil else { return }
+        let beganMs = SystemClock.monotonicMs
+        if client.reachesCluster { statistics = await client.statisticsOfNodes() }
+        let heard = statistics.filter { (try? $0.statistics.get()) != nil }.map(\.member.id)
+        guard !heard.isEmpty || client.hasContact(withinMs: SystemClock.monotonicMs - beganMs) else {
+            let error = ClientError.unreachable("no node answers")
+            guard client.configuration.role != .tool else { throw error }
+            statistics = known.ringMembers.map { NodeReport(member: $0, statistics: .failure(error)) }
+            (isCutOff, cluster.members, topics, queues, groups) = (true, [], .failure(error), nil, nil)
+            return
+        }
+        // Gossip has had the time to doubt the silent ones, unless the ring has changed meanwhile.
+        if let later = client.cluster, later.ring?.epoch == known.ring?.epoch { cluster = later }
+        // A moment without an answer makes a member suspect. One that has answered meanwhile lives.
+        for (index, member) in cluster.members.enumerated() where heard.contains(member.identity.id) {
+            if member.state == .suspect { cluster.members[index].state = .alive }
+            if member.state == .dead { reachedFromHere.insert(member.identity.id) }
+        }
+        for (node, report) in await client.fromNodes(
+            heard, { client, node throws(ClientError) in try await client.peers(of: node) })
+        {
+            if cluster.state(of: node) == .alive {
+                peers[node] = report
+            } else {
+                farSides[node] = Set(report.peers.filter(\.isHeard).map(\.node) + [node])
+            }
+        }
+    }
+
+    /// Asks for everything, except what could only wait for its deadline.
     package init(from client: StormoClient, includesGroups: Bool = false) async throws(ClientError) {
-        guard let cluster = client.cluster else { throw .unreachable("no node has answered yet") }
-        self.cluster = cluster
+        try await self.init(ofNodes: client)
         // Without a ring nobody has anything to say of keys and topics.
-        guard cluster.ring != nil else { return }
-        let statistics = SideTask { await client.statisticsOfNodes() }
-        let peers = SideTask { await Self.peers(client, cluster.dataNodes.filter { cluster.state(of: $0) == .alive }) }
-        let listed = SideTask { await ClusterContents(from: client, includesGroups: includesGroups) }
+        guard cluster.ring != nil, !isCutOff else { return }
+        let (model, heard) = (Availability(self), Array(peers.keys) + farSides.keys)
+        let about = SideTask {
+            await client.fromNodes(heard) { client, node throws(ClientError) in try await client.about(node) }
+        }
+        let features = SideTask { await client.features() }
+        if model.servesAllKeys(.read) {
+            await readContents(client, includesGroups: includesGroups)
+        } else {
+            (topics, queues, groups) = (.failure(.noQuorum("some keys have no quorum")), nil, nil)
+        }
+        if case .failure(.noQuorum) = topics {
+            survivingTopics = await SurvivingTopics(from: client, at: heard) { model.serves($0, .read) }
+            queuePlaces = survivingTopics?.queues ?? []
+        }
+        self.about = await about.value
+        self.features = await features.value
+    }
+
+    private mutating func readContents(_ client: StormoClient, includesGroups: Bool) async {
         let restore = SideTask { try? await UnfinishedRestore.backup(in: client) }
         let restoredTopics = SideTask { try? await client.topicsBeingRestored() }
         let backups = SideTask { try? await BackupStatus(from: client) }
-        let about = SideTask {
-            await client.fromNodes { client, node throws(ClientError) in try await client.about(node) }
-        }
-        let features = SideTask { await client.features() }
-        self.statistics = await statistics.value
-        // A moment without an answer makes a member suspect. One that has answered meanwhile lives.
-        let heard = Set(self.statistics.filter { (try? $0.statistics.get()) != nil }.map(\.member.id))
-        for index in cluster.members.indices where cluster.members[index].state == .suspect {
-            if heard.contains(cluster.members[index].identity.id) { self.cluster.members[index].state = .alive }
-        }
-        self.peers = await peers.value
-        let contents = await listed.value
+        let contents = await ClusterContents(from: client, includesGroups: includesGroups)
         (topics, queues, groups, lateNodes) = (contents.topics, contents.queues, contents.groups, contents.lateNodes)
-        (groupsIdleMs, survivingTopics) = (contents.groupsIdleMs, contents.survivingTopics)
+        (groupsIdleMs, queuePlaces) = (contents.groupsIdleMs, contents.queuePlaces)
         unfinishedRestore = await restore.value
         topicsBeingRestored = await restoredTopics.value ?? []
         self.backups = await backups.value
-        self.about = await about.value
-        self.features = await features.value
-        let answering = await client.answeringNodes()
-        reachedFromHere = Set(
-            cluster.members.filter { $0.state == .dead && answering.contains($0.identity.id) }.map(\.identity.id))
-        for (node, report) in await Self.peers(client, Array(reachedFromHere)) {
-            let connected = report.peers.filter { $0.failure == nil && $0.silentMs < Self.silentMsMax }
-            farSides[node] = Set(connected.map(\.node) + [node])
-        }
     }
 
     /// Asks all nodes, and once more after a second, at most so often, while all that is wrong ends by itself: a moment in which a node
@@ -102,11 +132,8 @@ package struct ClusterAnswers: Sendable {
         return answers
     }
 
-    /// Whether the partition's primary may be serving it, but did not say so in time.
-    package func isUnknown(_ partition: PartitionInfo) -> Bool {
-        partition.extent == nil && lateNodes.contains(partition.primary)
-            && [.alive, .suspect].contains(cluster.state(of: partition.primary))
-    }
+    /// All topics, or else those that could be described.
+    var knownTopics: [TopicInfo] { (try? topics.get()) ?? survivingTopics?.topics ?? [] }
 
     /// The nodes that returned their statistics, in the order of their labels.
     var reportingNodes: [(name: String, statistics: NodeStatistics)] {
@@ -119,19 +146,5 @@ package struct ClusterAnswers: Sendable {
     /// Returns 0 if the node does not report the statistic.
     package func statistic(_ statistic: Statistic, of node: NodeID) -> UInt64 {
         statistics.first { $0.member.id == node }.flatMap { try? $0.statistics.get()[statistic] } ?? 0
-    }
-
-    private static func peers(_ client: StormoClient, _ nodes: [NodeID]) async -> [NodeID: PeerReport] {
-        await withTaskGroup(of: (NodeID, PeerReport?).self) { group in
-            for node in nodes {
-                group.addTask {
-                    let report = try? await client.peers(of: node)
-                    return (node, report)
-                }
-            }
-            var found: [NodeID: PeerReport] = [:]
-            for await (node, report) in group { found[node] = report }
-            return found
-        }
     }
 }

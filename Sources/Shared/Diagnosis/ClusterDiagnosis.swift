@@ -4,6 +4,8 @@ import Wire
 
 /// Finds what is wrong with a cluster in what its nodes answer.
 package struct ClusterDiagnosis {
+    /// What fails, and what would.
+    package let model: Availability
     private let answers: ClusterAnswers
     private let cluster: ClusterState
     private let members: [RingMember]
@@ -14,6 +16,7 @@ package struct ClusterDiagnosis {
     /// Looks at these answers.
     package init(_ answers: ClusterAnswers) {
         self.answers = answers
+        model = Availability(answers)
         cluster = answers.cluster
         members = cluster.ringMembers.sorted { ($0.name, $0.id) < ($1.name, $1.id) }
         labels = NodeLabels(cluster.ringMembers)
@@ -23,6 +26,7 @@ package struct ClusterDiagnosis {
 
     /// What needs action, the worst first.
     package var problems: [Problem] {
+        guard !answers.isCutOff else { return [.gatewayCutOff] }
         guard let ring = cluster.ring else {
             return [
                 Problem(
@@ -37,9 +41,9 @@ package struct ClusterDiagnosis {
         let hosts = HostHealth(running)
         let nodes = hosts.problems + members.filter { !hosts.reports($0) }.compactMap { node($0, ring) }
         let groups: [[Problem]] = [
-            keys(ring), restore, lostDirectories, nodes, ClusterTimeHealth(answers).problems, clocks.problems,
+            keys, restore, lostDirectories, nodes, ClusterTimeHealth(answers).problems, clocks.problems,
             StoredDamage(answers, labels).problems,
-            ConnectionMatrix(answers, labels).problems, PartitionHealth(answers).problems(answers, labels),
+            ConnectionMatrix(answers, labels).problems, PartitionHealth(answers, model).problems,
             SharedZones(answers).problems, Delays(answers).problems, EarlySigns(answers, labels).problems,
             QueueHealth(answers).problems,
             KeyStorageHealth(answers).problems, BackupHealth(answers.backups).problems,
@@ -73,23 +77,22 @@ package struct ClusterDiagnosis {
 
     // MARK: Keys
 
+    private static let mendLinks = "see to the connections and disks named below"
+
     /// Whether too few replicas of some keys work.
-    private func keys(_ ring: Ring) -> [Problem] {
-        let reading = Set(ring.members.map(\.id).filter { isWorking($0) && statistic(.recovering, of: $0) == 0 })
-        let writing = reading.filter { statistic(.storageReadOnly, of: $0) == 0 }
-        for (working, what) in [(reading, "read or written"), (writing, "written")] {
-            let lost = KeysWithoutQuorum(ring, among: working, orAmong: Set(answers.farSides.values))
+    private var keys: [Problem] {
+        for (need, what) in [(NodeConditions.Need.read, "read or written"), (.write, "written")] {
+            let lost = model.lostKeys(need)
             guard lost.share > 0 else { continue }
             let idle = lost.missing.map { labels[$0] }.sorted()
+            let fix = "get \(idle.joined(separator: idle.count > 2 ? ", " : " or ")) to work again"
             return [
                 Problem(
-                    .noQuorum,
-                    "\(lost.percent) of all keys cannot be \(what)",
-                    fix: "get \(idle.joined(separator: idle.count > 2 ? ", " : " or ")) to work again"
+                    .noQuorum, "\(lost.percent) of all keys cannot be \(what)", fix: idle.isEmpty ? Self.mendLinks : fix
                 )
             ]
         }
-        if let cutOff = cutOff(ring, writing) { return [cutOff] }
+        if let cutOff { return [cutOff] }
         // Nodes that have just stopped are called alive for some seconds. The list of topics is a key as well.
         guard case .failure(.noQuorum(let detail)) = answers.topics else { return [] }
         return [
@@ -100,18 +103,16 @@ package struct ClusterDiagnosis {
     }
 
     /// Nodes that work and reach too few of the replicas that take writes, though others reach enough.
-    private func cutOff(_ ring: Ring, _ writing: Set<NodeID>) -> Problem? {
-        let connections = ConnectionMatrix(answers, labels)
-        let affected = members.map(\.id).filter(isWorking).map { node in
-            let reached = writing.filter { $0 == node || connections.reaches(node, $0) }
-            return (name: labels[node], lost: KeysWithoutQuorum(ring, among: reached))
-        }.filter { $0.lost.share > 0 }
+    private var cutOff: Problem? {
+        guard model.nodes.hasCuts else { return nil }
+        let affected = members.map(\.id).filter { isAlive($0) && model.nodes[$0] != .down }
+            .map { (name: labels[$0], lost: model.lostKeys(.write, from: $0)) }.filter { $0.lost.share > 0 }
         guard let worst = affected.map(\.lost).max(by: { $0.share < $1.share }) else { return nil }
         return Problem(
             .cutOff,
             "\(affected.map(\.name).joined(separator: " and ")) cannot write \(worst.percent) of all keys, "
                 + "too few of their replicas can be reached",
-            fix: "see to the connections and disks named below")
+            fix: Self.mendLinks)
     }
 
     // MARK: Nodes
@@ -225,16 +226,6 @@ package struct ClusterDiagnosis {
 
     private func isAlive(_ node: NodeID) -> Bool { cluster.state(of: node) == .alive }
 
-    /// Whether a node has answered, or another one that has answered still hears it: a process that hangs is called alive for
-    /// some seconds.
-    private func isWorking(_ node: NodeID) -> Bool {
-        guard isAlive(node) else { return false }
-        if case .success? = answers.statistics.first(where: { $0.member.id == node })?.statistics { return true }
-        return answers.peers.values.flatMap(\.peers).contains {
-            $0.node == node && $0.failure == nil && $0.silentMs < ClusterAnswers.silentMsMax
-        }
-    }
-
     /// A statistic of a node; 0 when it does not answer, which is a problem of its own.
     private func statistic(_ statistic: Statistic, of node: NodeID) -> UInt64 {
         answers.statistic(statistic, of: node)
@@ -244,6 +235,7 @@ package struct ClusterDiagnosis {
 
     /// What is going on and needs no action.
     package var notes: [String] {
+        guard !answers.isCutOff else { return [] }
         var notes = Redundancy(answers).notes + Delays(answers).notes + QueueHealth(answers).notes
         notes += UnfinishedUpgrade(answers).notes + ClusterTimeHealth(answers).notes + SlowLinks(answers).notes
         notes += StoredDamage(answers, labels).notes

@@ -16,6 +16,15 @@ struct DiskSpeed {
 
     init(_ statistics: NodeStatistics) { self.statistics = statistics }
 
+    /// Whether writes that wait for this disk time out. Nodes before 0.8.0 report only their times.
+    var isStalled: Bool {
+        statistics[.diskStalled].map { $0 > 0 }
+            ?? (max(Double(statistics[.syncWaitMs] ?? 0), slowSyncMs ?? 0) >= Double(Self.hungMsMin))
+    }
+
+    /// A publish waits for up to two syncs, and by default for ten seconds.
+    var outlastsPublishes: Bool { max(statistics[.syncWaitMs] ?? 0, statistics[.recentSlowSyncMs] ?? 0) >= 5_000 }
+
     /// The finding about the node of this name; nil if its disk is quick enough.
     func problem(of node: String) -> Problem? {
         let isWithdrawn = statistics[.withdrawn] == 1 && statistics[.clockAheadAlone] ?? 0 == 0
@@ -37,6 +46,7 @@ struct DiskSpeed {
             return "has not finished a sync for \(Text.duration(ms: waitMs))"
         }
         return slowSyncMs.map { "takes \(Text.time(ms: $0)) for a sync" }
+            ?? (isStalled ? "takes longer for a sync than a request may" : nil)
     }
 
     private var slowSyncMs: Double? {

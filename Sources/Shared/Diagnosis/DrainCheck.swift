@@ -20,6 +20,8 @@ package struct DrainCheck {
     private let answers: ClusterAnswers
     private let stopping: Set<NodeID>
     private let labels: NodeLabels
+    /// The cluster without them, and without the nodes that cannot be relied on to take over.
+    private let model: Availability
 
     /// A node that is to be stopped.
     package init(_ node: RingMember, _ answers: ClusterAnswers) { self.init([node], answers) }
@@ -29,6 +31,9 @@ package struct DrainCheck {
         stopping = Set(nodes.map(\.id))
         self.answers = answers
         labels = NodeLabels(answers.cluster.ringMembers)
+        let now = Availability(answers)
+        let withdrawn = now.members(.works).filter { answers.statistic(.withdrawn, of: $0) > 0 }
+        model = now.without(stopping.union(withdrawn + now.members(.unknown) + answers.reachedFromHere))
     }
 
     /// What has to be waited for, or put right, before the node is stopped; empty when it can be.
@@ -39,30 +44,20 @@ package struct DrainCheck {
         guard ring.next == nil else {
             return [Obstacle("the ring is being changed: keys are copied to their new owners")]
         }
-        return unusableCredentials + lostKeys(ring) + lostPartitions + missedWrites
+        return unusableCredentials + lostKeys + lostPartitions + missedWrites
     }
 
-    /// Nodes that take part in everything.
-    private var working: Set<NodeID> {
-        Set(
-            answers.statistics.filter { report in
-                guard answers.cluster.state(of: report.member.id) == .alive,
-                    let statistics = try? report.statistics.get()
-                else { return false }
-                return [Statistic.recovering, .storageReadOnly, .withdrawn].allSatisfy { statistics[$0] ?? 0 == 0 }
-            }.map(\.member.id))
-    }
-
-    private func lostKeys(_ ring: Ring) -> [Obstacle] {
-        let lost = KeysWithoutQuorum(ring, among: working.subtracting(stopping))
+    private var lostKeys: [Obstacle] {
+        let lost = model.lostKeys(.write)
         guard lost.share > 0 else { return [] }
         let others = lost.missing.subtracting(stopping).map { labels[$0] }.sorted()
         let units = stopping.count > 1 ? "hosts" : "nodes"
-        let reason = others.isEmpty ? "there are too few \(units)" : "\(others.joined(separator: ", ")) must work first"
+        let lack = model.nodes.hasCuts ? "the nodes must reach each other first" : "there are too few \(units)"
+        let reason = others.isEmpty ? lack : "\(others.joined(separator: ", ")) must work first"
         return [
             Obstacle(
                 "\(lost.percent) of all keys would have no quorum: \(reason)",
-                isTemporary: !others.isEmpty)
+                isTemporary: !others.isEmpty || model.nodes.hasCuts)
         ]
     }
 
@@ -71,17 +66,14 @@ package struct DrainCheck {
         do throws(ClientError) { topics = try answers.topics.get() } catch {
             return [Obstacle("the topics are not known (\(error))")]
         }
-        let health = PartitionHealth(answers)
         return topics.sorted { $0.name < $1.name }.compactMap { topic in
-            let affected = topic.partitions.filter { partition in
-                guard partition.replicas.contains(where: stopping.contains) else { return false }
-                let left = Set(partition.replicas).subtracting(stopping).subtracting(health.missing(of: partition))
-                return left.count < health.needed(partition, topic)
+            let affected = topic.partitions.filter {
+                $0.replicas.contains(where: stopping.contains) && model.margin(of: $0, in: topic) < 0
             }
             guard let first = affected.first else { return nil }
             let what =
                 "\(affected.count) \(affected.count == 1 ? "partition" : "partitions") of topic '\(topic.name)' would take no records: "
-            let needed = health.needed(first, topic)
+            let needed = topic.inSyncMinimum(of: first)
             guard first.replicas.count(where: { !stopping.contains($0) }) < needed else {
                 return Obstacle(what + "too few other replicas are in sync")
             }

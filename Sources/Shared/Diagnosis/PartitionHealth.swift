@@ -1,175 +1,144 @@
+import Settings
 import StormoClient
-package import Wire
+import Wire
 
-/// Judges the partitions of topics by who of their replicas lives and is in sync.
-package struct PartitionHealth {
+/// Puts the states of partitions and queues into words.
+struct PartitionHealth {
     /// Partitions with the same trouble.
     private struct Affected {
-        private var topics: [String: Int] = [:]
-        private(set) var nodes: Set<NodeID> = []
+        var topics: [String: Int] = [:]
+        var nodes: Set<NodeID> = []
 
-        var isEmpty: Bool { topics.isEmpty }
-
-        mutating func add(_ partition: PartitionInfo, of topic: TopicInfo, _ missing: [NodeID]) {
-            topics[topic.name, default: 0] += 1
-            nodes.formUnion(missing)
-        }
+        var count: Int { topics.values.reduce(0, +) }
 
         /// How many partitions, and of what.
         var words: String {
-            let count = topics.values.reduce(0, +)
-            let partitions = count == 1 ? "1 partition" : "\(count) partitions"
-            return "\(partitions) of " + (topics.count == 1 ? topics.keys.joined() : "\(topics.count) topics")
+            "\(Text.counted(UInt64(count), "partition")) of "
+                + (topics.count == 1 ? topics.keys.joined() : "\(topics.count) topics")
         }
 
-        var areMany: Bool { topics.values.reduce(0, +) > 1 }
+        func verb(_ singular: String, _ plural: String) -> String { count > 1 ? plural : singular }
     }
 
     /// No listing can name them meanwhile, so the line may be long.
     private static let unavailableNamedMax = 200
 
-    private let cluster: ClusterState
-    private let trailing: TrailingNodes
+    private let answers: ClusterAnswers
+    private let model: Availability
+    private let labels: NodeLabels
+    /// A member that runs behind a closed port is not to be started.
+    private let unreached: Set<NodeID>
 
-    /// Judges by what the membership and the nodes say.
-    package init(_ answers: ClusterAnswers) {
-        cluster = answers.cluster
-        trailing = TrailingNodes(answers.statistics)
-    }
-
-    private func isAlive(_ node: NodeID) -> Bool { cluster.state(of: node) == .alive }
-
-    /// The replicas of a partition that are down or behind. A dead one may still be in the in-sync set, which never gets
-    /// smaller than publishing needs.
-    package func missing(of partition: PartitionInfo) -> [NodeID] {
-        partition.replicas.filter { !trailing.isCurrent($0, in: partition) || !isAlive($0) }
-    }
-
-    /// How many replicas in sync a partition needs to take records.
-    func needed(_ partition: PartitionInfo, _ topic: TopicInfo) -> Int {
-        topic.configuration.inSyncMinimum(ofReplicas: partition.replicas.count)
-    }
-
-    /// The names of whole topics, and `TOPIC/N` for single partitions.
-    private func unavailable(_ found: SurvivingTopics, _ farSides: [NodeID: Set<NodeID>]) -> [String] {
-        let partly = found.topics.flatMap { topic -> [String] in
-            let lost = topic.partitions.filter { partition in
-                let reached = partition.inSync.count { farSides[partition.primary]?.contains($0) ?? isAlive($0) }
-                return partition.extent == nil || reached < needed(partition, topic)
-            }
-            return lost.count == topic.partitions.count ? [topic.name] : lost.map { "\(topic.name)/\($0.index)" }
-        }
-        return (found.unreadable + partly).sorted()
+    init(_ answers: ClusterAnswers, _ model: Availability) {
+        (self.answers, self.model, labels) = (answers, model, NodeLabels(answers.cluster.ringMembers))
+        unreached = OneWayNodes(answers).nodes.union(answers.reachedFromHere)
     }
 
     /// At most one line for each kind of trouble, the worst first.
-    func problems(_ answers: ClusterAnswers, _ labels: NodeLabels) -> [Problem] {
-        // A member that runs behind a closed port is not to be started.
-        let unreached = OneWayNodes(answers).nodes.union(answers.reachedFromHere)
-        let topics: [TopicInfo]
-        do throws(ClientError) { topics = try answers.topics.get() } catch {
-            let missing = cluster.ringMembers.filter { !isAlive($0.id) }
-            let down = missing.map { labels[$0.id] }.sorted().joined(separator: " and ")
-            let fix =
-                missing.first { !unreached.contains($0.id) }.map { "\(down): \(Problem.start($0))" }
-                ?? (missing.isEmpty ? "ask again in a moment" : "let the other nodes reach \(down)")
-            let lost = answers.survivingTopics.map { unavailable($0, answers.farSides) } ?? []
-            let unknown = Problem(.topicsUnknown, "the topics are not known (\(error))", fix: fix)
-            guard !lost.isEmpty else { return [unknown] }
-            return [
-                Problem(
-                    .noData,
-                    "these topics and partitions are unavailable: \(PartitionNames.list(lost, namedMax: Self.unavailableNamedMax))",
-                    fix: fix),
-                unknown,
-            ]
-        }
-        let silent = Set(answers.statistics.filter { (try? $0.statistics.get()) == nil }.map(\.member.id))
-        var (lost, electing, notWritable, behind) = (Affected(), Affected(), Affected(), Affected())
-        var unknown = Affected()
-        for topic in topics {
+    var problems: [Problem] {
+        let queues = model.failingQueues
+        let text = "these queues refuse receives from some or all partitions: "
+        let ofQueues = Problem(
+            .queueUnavailable, text + PartitionNames.list(queues, namedMax: Self.unavailableNamedMax),
+            fix: revive(Set(model.faulty), "and"))
+        return ofTopics + (queues.isEmpty ? [] : [ofQueues])
+    }
+
+    private var ofTopics: [Problem] {
+        if case .failure(let error) = answers.topics { return withoutListing(error) }
+        var found: [Availability.PartitionState: Affected] = [:]
+        for topic in answers.knownTopics {
             for partition in topic.partitions {
-                let missing = missing(of: partition)
-                let inSync = partition.inSync.filter(isAlive)
-                if partition.extent == nil {
-                    // One that lives and does not answer may well serve it: that is a problem of its own.
-                    if isAlive(partition.primary), silent.contains(partition.primary) { continue }
-                    if answers.isUnknown(partition) {
-                        unknown.add(partition, of: topic, [partition.primary])
-                    } else if inSync.isEmpty {
-                        lost.add(partition, of: topic, partition.inSync)
-                    } else {
-                        electing.add(partition, of: topic, inSync)
-                    }
-                } else if inSync.count < needed(partition, topic) {
-                    notWritable.add(partition, of: topic, missing)
-                } else if !missing.isEmpty {
-                    behind.add(partition, of: topic, missing)
-                }
+                let state = model.state(of: partition, in: topic)
+                // A primary that does not answer here is a problem of its own.
+                if state == .ok || state == .unknown && model.nodes[partition.primary] == .unknown { continue }
+                found[state, default: Affected()].topics[topic.name, default: 0] += 1
+                found[state]?.nodes.formUnion(nodes(toNameFor: state, partition))
             }
         }
-        func names(_ affected: Affected, _ word: String) -> String {
-            let names = affected.nodes.map { labels[$0] }.sorted()
-            return names.count < 2
-                ? names.joined() : names.dropLast().joined(separator: ", ") + " \(word) " + (names.last ?? "")
+        return found.sorted { $0.key > $1.key }.map(problem)
+    }
+
+    private func nodes(toNameFor state: Availability.PartitionState, _ partition: PartitionInfo) -> [NodeID] {
+        switch state {
+        case .unknown: [partition.primary]
+        case .electing: partition.inSync.filter { model.nodes[$0] != .down }
+        case .unavailable: partition.inSync.allSatisfy { model.nodes[$0] == .down } ? partition.inSync : model.faulty
+        case .ok, .underReplicated, .notWritable: model.missing(of: partition)
         }
-        func revive(_ affected: Affected) -> String {
-            let runs = !affected.nodes.isEmpty && affected.nodes.isSubset(of: unreached)
-            return (runs ? "let the other nodes reach " : "start ") + names(affected, "or")
+    }
+
+    private func problem(_ state: Availability.PartitionState, _ affected: Affected) -> Problem {
+        let (words, all) = (affected.words, names(affected.nodes, "and"))
+        switch state {
+        case .unavailable:
+            let areDown = affected.nodes.allSatisfy { model.nodes[$0] == .down }
+            let rest = areDown ? ", which had all records; if lost, see 'stormo topic elect --help'" : ""
+            return Problem(.noData, "\(words) cannot be used", fix: revive(affected.nodes, "or") + rest)
+        case .electing:
+            return Problem(
+                .noPrimary, "\(words) \(affected.verb("has", "have")) no active primary yet",
+                fix:
+                    "\(names(affected.nodes, "or")) takes over in a moment, ask again; if that lasts, their logs were lost or restored: see 'stormo topic elect --help'",
+                isPassing: true)
+        case .notWritable:
+            return Problem(
+                .notWritable, "\(words) \(affected.verb("takes", "take")) no records, too few replicas are in sync",
+                fix: revive(affected.nodes, "or"))
+        case .unknown:
+            return Problem(
+                .topicsUnknown, "the state of \(words) is unknown, \(all) did not answer in time",
+                fix: "ask again; if that lasts, check the CPU and the network of \(all)", isPassing: true)
+        case .ok, .underReplicated:
+            let event = event(thatMends: affected.nodes)
+            return Problem(
+                .underReplicated, "\(words) \(affected.verb("is", "are")) under-replicated, without \(all)",
+                fix: event.map { "they catch up by themselves once \($0)" } ?? "catching up, ask again in a moment",
+                isPassing: event == nil)
         }
-        var problems: [Problem] = []
-        if !lost.isEmpty {
-            problems.append(
-                Problem(
-                    .noData, "\(lost.words) cannot be used",
-                    fix: "\(revive(lost)), which had all records; if lost, see 'stormo topic elect --help'"
-                ))
+    }
+
+    private func withoutListing(_ error: ClientError) -> [Problem] {
+        let stopped = answers.cluster.ringMembers.filter { model.nodes[$0.id] == .down && !unreached.contains($0.id) }
+        let fix =
+            stopped.first.map { "\(names(Set(stopped.map(\.id)), "and")): \(Problem.start($0))" }
+            ?? (model.faulty.isEmpty && !model.nodes.hasCuts
+                ? "ask again in a moment" : revive(Set(model.faulty), "and"))
+        let unknown = Problem(.topicsUnknown, "the topics are not known (\(error))", fix: fix)
+        let partly = answers.knownTopics.flatMap { topic -> [String] in
+            let lost = topic.partitions.filter { model.state(of: $0, in: topic).fails }
+            return lost.count == topic.partitions.count ? [topic.name] : lost.map { "\(topic.name)/\($0.index)" }
         }
-        if !electing.isEmpty {
-            problems.append(
-                Problem(
-                    .noPrimary,
-                    "\(electing.words) \(electing.areMany ? "have" : "has") no active primary yet",
-                    fix:
-                        "\(names(electing, "or")) takes over in a moment, ask again; if that lasts, their logs were lost or restored: see 'stormo topic elect --help'",
-                    isPassing: true))
+        let lost = ((answers.survivingTopics?.unreadable ?? []) + partly).sorted()
+        let list = PartitionNames.list(lost, namedMax: Self.unavailableNamedMax)
+        return
+            (lost.isEmpty ? [] : [Problem(.noData, "these topics and partitions are unavailable: \(list)", fix: fix)])
+            + [unknown]
+    }
+
+    private func names(_ nodes: Set<NodeID>, _ word: String) -> String {
+        let names = nodes.map { labels[$0] }.sorted()
+        return names.count < 2
+            ? names.joined() : names.dropLast().joined(separator: ", ") + " \(word) " + (names.last ?? "")
+    }
+
+    /// Names only the nodes that are at fault, since the others catch up by themselves.
+    private func revive(_ nodes: Set<NodeID>, _ word: String) -> String {
+        let (faulty, running) = (nodes.intersection(model.faulty), nodes.intersection(unreached))
+        if faulty.subtracting(running).isEmpty {
+            if !running.isEmpty { return "let the other nodes reach \(names(running, word))" }
+            return model.nodes.hasCuts ? "let the nodes reach each other" : "wait until the replicas have caught up"
         }
-        if !notWritable.isEmpty {
-            problems.append(
-                Problem(
-                    .notWritable,
-                    "\(notWritable.words) \(notWritable.areMany ? "take" : "takes") no records, too few replicas are in sync",
-                    fix: revive(notWritable)
-                ))
+        let areDown = faulty.allSatisfy { model.nodes[$0] == .down }
+        return areDown ? "start \(names(faulty, word))" : "get \(names(faulty, word)) to work again"
+    }
+
+    /// Nil if the replicas are only catching up.
+    private func event(thatMends nodes: Set<NodeID>) -> String? {
+        if nodes.subtracting(unreached).contains(where: { model.nodes[$0] == .down }) { return "it runs" }
+        if nodes.contains(where: { [.full, .stalled, .hung].contains(model.nodes[$0]) }) {
+            return "its disk takes writes"
         }
-        if !unknown.isEmpty {
-            problems.append(
-                Problem(
-                    .topicsUnknown,
-                    "the state of \(unknown.words) is unknown, \(names(unknown, "and")) did not answer in time",
-                    fix: "ask again; if that lasts, check the CPU and the network of \(names(unknown, "and"))",
-                    isPassing: true))
-        }
-        if !behind.isEmpty {
-            let down = behind.nodes.filter { !isAlive($0) }
-            let full = behind.nodes.filter { answers.statistic(.storageReadOnly, of: $0) > 0 }
-            var action = "catching up, ask again in a moment"
-            var isPassing = false
-            if !down.isSubset(of: unreached) {
-                action = "they catch up by themselves once it runs"
-            } else if !full.isEmpty {
-                action = "they catch up by themselves once its disk takes writes"
-            } else if !down.isEmpty || !ConnectionMatrix(answers, labels).problems.isEmpty {
-                action = "they catch up by themselves once the nodes reach each other"
-            } else {
-                isPassing = true
-            }
-            problems.append(
-                Problem(
-                    .underReplicated,
-                    "\(behind.words) \(behind.areMany ? "are" : "is") under-replicated, without \(names(behind, "and"))",
-                    fix: action, isPassing: isPassing))
-        }
-        return problems
+        return model.nodes.hasCuts || !nodes.isDisjoint(with: unreached) ? "the nodes reach each other" : nil
     }
 }

@@ -7,6 +7,7 @@ package struct Problem: Encodable, Sendable, Hashable {
         case noRing = "no_ring"
         case noQuorum = "no_quorum"
         case cutOff = "cut_off"
+        case gatewayCutOff = "gateway_cut_off"
         case nodeDown = "node_down"
         case nodeReinstalled = "node_reinstalled"
         case sharedHost = "shared_host"
@@ -38,6 +39,7 @@ package struct Problem: Encodable, Sendable, Hashable {
         case slowRequests = "slow_requests"
         case writesSlowed = "writes_slowed"
         case logConflict = "log_conflict"
+        case queueUnavailable = "queue_unavailable"
         case queueWithoutTopic = "queue_without_topic"
         case queueLosesRecords = "queue_loses_records"
         case queueNearRetention = "queue_near_retention"
@@ -53,7 +55,9 @@ package struct Problem: Encodable, Sendable, Hashable {
         /// How bad it is.
         package var severity: Severity {
             switch self {
-            case .noRing, .noQuorum, .noData, .noPrimary, .notWritable, .certificateExpired: .down
+            case .noRing, .noQuorum, .noData, .noPrimary, .notWritable, .certificateExpired, .queueUnavailable,
+                .gatewayCutOff:
+                .down
             default: .degraded
             }
         }
@@ -82,6 +86,11 @@ package struct Problem: Encodable, Sendable, Hashable {
 }
 
 extension Problem {
+    /// The only problem that a gateway knows of while it reaches no node.
+    package static let gatewayCutOff = Problem(
+        .gatewayCutOff, "this gateway reaches no node, so the state of the cluster is unknown",
+        fix: "run 'stormo status' on another host; if that works, check the network of this gateway")
+
     /// How a node is started again that is down or hangs.
     static func start(_ member: RingMember) -> String {
         member.address.hasPrefix("127.")

@@ -1,29 +1,26 @@
 import StormoClient
 package import Wire
 
-/// How many node failures a cluster tolerates as it is configured. Tolerating none may be deliberate, so it yields notes and no problem.
+/// Finds settings that tolerate few node failures. They may be deliberate, so they yield notes and no problem.
 package struct Redundancy {
     /// Topics that one note names.
     private static let topicsNamedMax = 3
 
-    /// Nodes that may be down while every key and every topic can still be read and written; nil without a ring.
-    package let failuresTolerated: Int?
     /// The keys that one failure makes unavailable, and the topics that lower the tolerance, with the remedy.
     package let notes: [String]
 
     /// Judges the ring and the topics, whichever nodes are alive.
     package init(_ answers: ClusterAnswers) {
         guard let ring = answers.cluster.ring, !ring.members.isEmpty else {
-            (failuresTolerated, notes) = (nil, [])
+            notes = []
             return
         }
-        let health = PartitionHealth(answers)
         let topics = ((try? answers.topics.get()) ?? []).compactMap { topic in
-            topic.partitions.filter { !$0.replicas.isEmpty }.map { $0.replicas.count - health.needed($0, topic) }.min()
+            topic.partitions.filter { !$0.replicas.isEmpty }.map { $0.replicas.count - topic.inSyncMinimum(of: $0) }
+                .min()
                 .map { (name: topic.name, tolerated: $0) }
         }
         let least = topics.map(\.tolerated).reduce(ring.replicas - ring.quorum, min)
-        failuresTolerated = least
         let isOfTopics = least == 0 || least < ring.replicas - ring.quorum
         let weakest = isOfTopics ? topics.filter { $0.tolerated == least }.map(\.name).sorted() : []
         // Below three nodes, the topics have the same cause and remedy as the keys.

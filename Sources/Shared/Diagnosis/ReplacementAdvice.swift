@@ -9,15 +9,16 @@ struct ReplacementAdvice {
 
     /// Returns what to do instead for nodes that are lost; nil if they can be replaced now.
     func obstacle(for nodes: [NodeID]) -> String? {
-        guard let ring = answers.cluster.ring else { return nil }
-        let others = Set(ring.members.map(\.id).filter { answers.cluster.state(of: $0) == .alive }).subtracting(nodes)
-        guard KeysWithoutQuorum(ring, among: others).share == 0 else {
+        guard answers.cluster.ring != nil else { return nil }
+        // A change of the ring would not wait for the far side of a split.
+        let model = Availability(answers).without(nodes + answers.reachedFromHere)
+        guard model.servesAllKeys(.read) else {
             return
                 "keep all data directories, because some keys lack a majority, and see 'stormo backup salvage --help'"
         }
         let topics = (try? answers.topics.get()) ?? []
         let holdsLastCopy = topics.flatMap(\.partitions).contains {
-            others.isDisjoint(with: $0.inSync) && $0.inSync.contains(where: nodes.contains)
+            $0.inSync.allSatisfy { model.nodes[$0] == .down } && $0.inSync.contains(where: nodes.contains)
         }
         if holdsLastCopy {
             return

@@ -15,7 +15,9 @@ package struct SlowLinks {
             node.statistics[.peerRoundTrip].map { (name: node.name, ms: $0, isDistant: node.statistics[.distant] == 1) }
         }
         let usualMs = nodes.isEmpty ? 0 : nodes.map(\.ms).sorted()[(nodes.count - 1) / 2]
-        notes = nodes.filter { $0.isDistant || $0.ms >= max(Self.slowMsMin, Self.factorMin * usualMs) }.map {
+        notes = nodes.filter {
+            $0.ms >= max($0.isDistant ? 1 : Self.slowMsMin, ($0.isDistant ? 2 : Self.factorMin) * usualMs)
+        }.map {
             "\($0.name) is behind a slow link: its round trips take \($0.ms) ms, and those of most nodes \(max(usualMs, 1)) ms "
                 + "or less; "
                 + ($0.isDistant

@@ -1,3 +1,4 @@
+import Diagnosis
 import StormoClient
 import Testing
 import Wire
@@ -23,33 +24,41 @@ struct ClusterHealthTests {
             members: infos)
     }
 
+    private func answers(_ states: [MemberState], statistic: String = "none") -> ClusterAnswers {
+        var answers = ClusterAnswers(cluster: cluster(states))
+        answers.statistics = zip(answers.cluster.ringMembers, states).filter { $1 == .alive }.map { member, _ in
+            NodeReport(member: member, statistics: .success(NodeStatistics(items: [.init(name: statistic, value: 1)])))
+        }
+        return answers
+    }
+
     @Test func judges() {
-        #expect(ClusterHealth.judge(cluster([.alive, .alive, .alive]), probe: nil).status == .ok)
-        let degraded = ClusterHealth.judge(cluster([.alive, .dead, .alive]), probe: nil)
+        #expect(ClusterHealth(answers([.alive, .alive, .alive])).status == .ok)
+        let degraded = ClusterHealth(answers([.alive, .dead, .alive]))
         #expect(degraded.status == .degraded)
         #expect(degraded.alive == 2)
         #expect(degraded.total == 3)
         #expect(degraded.epoch == 4)
-        #expect(ClusterHealth.judge(cluster([.alive, .dead, .suspect]), probe: nil).status == .unavailable)
-        #expect(ClusterHealth.judge(cluster([.alive]), probe: nil).status == .ok)
+        #expect(ClusterHealth(answers([.alive, .dead, .suspect])).status == .unavailable)
+        #expect(ClusterHealth(answers([.alive])).status == .ok)
         // Two of six dead: some range of three has lost both.
-        #expect(
-            ClusterHealth.judge(cluster([.alive, .dead, .dead, .alive, .alive, .alive]), probe: nil).status
-                == .unavailable)
+        #expect(ClusterHealth(answers([.alive, .dead, .dead, .alive, .alive, .alive])).status == .unavailable)
     }
 
-    @Test func whatCannotBeReadIsUnavailableWhateverTheMembershipSays() {
-        let whole = cluster([.alive, .alive, .alive])
-        let noQuorum = ClusterHealth.judge(whole, probe: .noQuorum("x"))
-        #expect(noQuorum.status == .unavailable)
-        #expect(noQuorum.isReachable)
-        let unreachable = ClusterHealth.judge(whole, probe: .unreachable("x"))
-        #expect(unreachable.status == .unavailable)
-        #expect(!unreachable.isReachable)
-        #expect(unreachable.alive == nil && unreachable.total == 3, "what the members said before is old")
-        let unknown = ClusterHealth.judge(nil, probe: nil)
-        #expect(!unknown.isReachable)
-        #expect(unknown.alive == nil && unknown.total == nil && unknown.epoch == nil)
+    @Test(arguments: ["storage_read_only", "disk_stalled", "recovering"])
+    func `nodes that live and take no writes are unavailable`(statistic: String) {
+        #expect(ClusterHealth(answers([.alive, .alive, .alive], statistic: statistic)).status == .unavailable)
+    }
+
+    @Test func `a gateway that is cut off knows nothing of the nodes, and does not blame them`() {
+        var cutOff = answers([.alive, .alive, .alive])
+        cutOff.isCutOff = true
+        let health = ClusterHealth(cutOff)
+        #expect(health.status == .unavailable)
+        #expect(health.alive == nil && health.total == 3, "what the members said before is old")
+        #expect(ClusterDiagnosis(cutOff).problems.map(\.kind) == [.gatewayCutOff])
+        let unknown = ClusterHealth(nil)
+        #expect(unknown.status == .unavailable && unknown.alive == nil && unknown.total == nil && unknown.epoch == nil)
     }
 }
 

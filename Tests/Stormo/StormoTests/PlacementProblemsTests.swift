@@ -19,7 +19,12 @@ import Wire
                 state: dead.contains(member.id.rawValue) ? .dead : .alive)
         }
         let ring = Ring(clusterID: .none, epoch: Epoch(1), replicationFactor: 3, members: members)
-        return ClusterAnswers(cluster: ClusterState(name: "c", answeredBy: NodeID(1), ring: ring, members: infos))
+        var answers = ClusterAnswers(
+            cluster: ClusterState(name: "c", answeredBy: NodeID(1), ring: ring, members: infos))
+        answers.statistics = members.filter { !dead.contains($0.id.rawValue) }.map {
+            NodeReport(member: $0, statistics: .success(NodeStatistics(items: [])))
+        }
+        return answers
     }
 
     private func topic(_ name: String, on sets: [[UInt64]]) -> TopicInfo {

@@ -77,6 +77,7 @@ struct FrameVector: Decodable {
                 .stats(NodeStatistics(items: [.init(name: "reads", value: 0), .init(name: "writes", value: .max)]))
             ),
             ("topicCopiesRequest", .topicCopiesRequest(TopicCopiesRequest(after: []))),
+            ("queueCopiesRequest", .queueCopiesRequest(QueueCopiesRequest(after: []))),
             ("extentsRequest", .extentsRequest(ExtentsRequest(partitions: [PartitionID(topic: TopicID(7), index: 5)]))),
             (
                 "extents",

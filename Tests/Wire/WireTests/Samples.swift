@@ -120,6 +120,7 @@ enum Samples {
             .liveScan(LiveScan(prefix: [1], after: [], limit: 1, keysOnly: true, isDescending: false, deadBeforeMs: 5)),
             .linkReport(LinkReport(unreached: [NodeID(2), NodeID(3)])),
             .topicCopiesRequest(TopicCopiesRequest(after: [0, 1])),
+            .queueCopiesRequest(QueueCopiesRequest(after: [0, 1])),
             .distanceReport(DistanceReport(quorumMs: 60, isDistant: true)),
             .distantRequest,
             .distantNodes(DistantNodes(nodes: [NodeID(3)])),

@@ -1,15 +1,19 @@
+import QueueCore
 import Wire
 
 extension NodeContext {
-    /// Answers with a page of this node's own copies of the topics' registers, tombstones included. No quorum vouches for it.
-    mutating func listTopicCopies(
-        _ request: TopicCopiesRequest, _ header: FrameHeader, from peer: NodeID, on channel: ChannelID
-    ) {
+    /// Answers with a page of this node's own copies of the topics' or queues' registers, tombstones included. No quorum vouches for it.
+    mutating func listCopies(_ request: Message, _ header: FrameHeader, from peer: NodeID, on channel: ChannelID) {
+        let (prefix, after): ([UInt8], [UInt8]) =
+            switch request {
+            case .topicCopiesRequest(let ask): (TopicRegister.keyPrefix, ask.after)
+            case .queueCopiesRequest(let ask): (QueueKey.prefix.bytes, ask.after)
+            default: preconditionFailure("a \(request.type) asks for no copies")
+            }
         let query = RegisterQuery(
-            .keys(prefix: TopicRegister.keyPrefix, after: request.after, isDescending: false),
+            .keys(prefix: prefix, after: after, isDescending: false),
             limit: WireLimits.scanItemsMax, bytesMax: limits.memory.pageBytes, omitsValues: true)
-        guard isLoaded(.registers(query), orPark: .request(channel, peer: peer, header, .topicCopiesRequest(request)))
-        else { return }
+        guard isLoaded(.registers(query), orPark: .request(channel, peer: peer, header, request)) else { return }
         do throws(StoreError) {
             let page = ReplicaPage(try store.registers(query))
             let items = page.items.map { item in

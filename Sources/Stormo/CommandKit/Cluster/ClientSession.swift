@@ -33,7 +33,7 @@ package typealias ClientFlags = SettingFlags<ClientScope>
 /// The client of a command. It rereads its credentials for as long as it runs.
 package struct ClientSession: Sendable {
     /// Where the cluster is.
-    package let configuration: ClientConfiguration
+    package private(set) var configuration: ClientConfiguration
     /// What a `stormo up` over the data directory has left, when the cluster was found by it.
     package let up: UpState?
     private let logger: Logger
@@ -91,6 +91,14 @@ package struct ClientSession: Sendable {
     /// The same for a command that has no other settings.
     package init(_ flags: ClientFlags, name: String, nodes: [HostPort] = []) throws {
         try self.init(CommandContext(flags), name: name, nodes: nodes)
+    }
+
+    /// The session of a command that reports on the cluster, and so must not wait long for frozen nodes, unless `timeout` is given.
+    package init(reporting flags: ClientFlags, name: String) throws {
+        let context = try CommandContext(flags)
+        try self.init(context, name: name)
+        configuration.silentSeedsWaitMs =
+            context.settings.isGiven(CommonSettings.timeout.definition) ? timeoutMs : 2_800
     }
 
     /// The user of this process and the host, as `ada@admin-1`.

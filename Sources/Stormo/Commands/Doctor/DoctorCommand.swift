@@ -21,7 +21,7 @@ struct DoctorCommand: AsyncParsableCommand {
     @OptionGroup var format: OutputOptions
 
     func run() async throws {
-        let session = try ClientSession(flags, name: "doctor")
+        let session = try ClientSession(reporting: flags, name: "doctor")
         let report = try await StatusCommand.orDown(format) {
             try await session.run(needsRing: false) { client in
                 let found = SideTask { try await ClusterAnswers.settled(from: client, retries: 2) }

@@ -32,7 +32,8 @@ struct DoctorReport: Encodable, Sendable {
     private(set) var checks: [Check]
 
     init(_ answers: ClusterAnswers, _ reached: [NodeID: Reach], applications: [Problem] = []) {
-        let problems = ClusterDiagnosis(answers).problems + applications
+        let diagnosis = ClusterDiagnosis(answers)
+        let (problems, model) = (diagnosis.problems + applications, diagnosis.model)
         func check(_ subject: DoctorSubject, _ finding: Finding) -> Check {
             let (name, found) = (subject.rawValue, problems.filter { DoctorSubject(of: $0.kind) == subject })
             guard found.isEmpty else {
@@ -88,15 +89,14 @@ struct DoctorReport: Encodable, Sendable {
         let certificates =
             validMs.map { Finding.well("the first one expires in \(Text.duration(ms: $0))") }
             ?? (isHeard ? .well("none, nodes go without TLS") : .unknown(""))
+        let working = "\(members.count - model.faulty.count) of \(members.count) work\(onHosts)"
         let clockNotes = ClusterTimeHealth(answers).notes
         checks =
             [
-                check(
-                    .keys,
-                    .well("every key can be read and written")),
+                check(.keys, Self.keys(model)),
                 check(
                     .nodes,
-                    cluster.ring == nil ? withoutRing : .well("\(members.count) of \(members.count) work\(onHosts)")),
+                    cluster.ring == nil ? withoutRing : model.faulty.isEmpty ? .well(working) : .noted([working])),
                 check(
                     .connections,
                     silent.isEmpty
@@ -117,7 +117,7 @@ struct DoctorReport: Encodable, Sendable {
                     .queues,
                     cluster.ring == nil ? withoutRing : Self.queues(answers)),
                 check(.latency, Self.latency(answers)),
-                check(.redundancy, Self.redundancy(answers) ?? withoutRing),
+                check(.redundancy, Self.redundancy(answers, model) ?? withoutRing),
                 check(.certificates, certificates),
                 check(
                     .versions,
@@ -126,6 +126,11 @@ struct DoctorReport: Encodable, Sendable {
             ] + (applications.isEmpty ? [] : [check(.applications, .well(""))])
         if let backups = Self.backups(answers) { checks.append(check(.backups, backups)) }
         severity = .worst(problems)
+    }
+
+    private static func keys(_ model: Availability) -> Finding {
+        model.without(model.members(.unknown)).servesAllKeys(.write)
+            ? .well("every key can be read and written") : .unknown(": too few nodes answer here")
     }
 
     /// Nil without a schedule.
@@ -161,14 +166,18 @@ struct DoctorReport: Encodable, Sendable {
     }
 
     /// Nil without a ring.
-    private static func redundancy(_ answers: ClusterAnswers) -> Finding? {
-        let redundancy = Redundancy(answers)
-        let notes = redundancy.notes + HostHealth(answers).notes + SlowLinks(answers).notes
-        guard notes.isEmpty else { return .noted(notes) }
+    private static func redundancy(_ answers: ClusterAnswers, _ model: Availability) -> Finding? {
+        guard let count = model.failuresTolerated else { return nil }
         let unit = answers.cluster.ring?.layout.usesHosts == true ? "host" : "node"
-        return redundancy.failuresTolerated.map {
-            .well("keys and topics are replicated to tolerate \($0) failed \(unit)\($0 == 1 ? "" : "s")")
+        var notes = Redundancy(answers).notes
+        if !model.faulty.isEmpty || count == 0 && notes.isEmpty {
+            notes.append(
+                "\(count == 0 ? "no further node" : Text.counted(UInt64(count), "further node")) may fail at present")
         }
+        notes += HostHealth(answers).notes + SlowLinks(answers).notes
+        return notes.isEmpty
+            ? .well("keys and topics are replicated to tolerate \(Text.counted(UInt64(count), "failed \(unit)"))")
+            : .noted(notes)
     }
 
     /// The same with notes about tokens that expire soon. They leave the severity alone, since some are meant to.

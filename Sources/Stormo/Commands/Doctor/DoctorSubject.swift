@@ -9,12 +9,12 @@ enum DoctorSubject: String {
         switch kind {
         case .noRing, .noQuorum, .cutOff, .unfinishedRestore, .transactionStuck, .scheduledOverdue: self = .keys
         case .nodeDown, .nodeReinstalled, .noAnswer, .recovering, .logConflict: self = .nodes
-        case .notConnected: self = .connections
+        case .notConnected, .gatewayCutOff: self = .connections
         case .wrongClock: self = .clocks
         case .readOnly, .diskFull, .outcomeBudget, .slowDisk, .dataDirectoryLost, .damagedData: self = .disks
         case .mergesBehind, .deadSpace, .conversionNeedsSpace: self = .storage
         case .noData, .noPrimary, .notWritable, .underReplicated, .topicsUnknown: self = .topics
-        case .queueWithoutTopic, .queueLosesRecords, .queueNearRetention: self = .queues
+        case .queueUnavailable, .queueWithoutTopic, .queueLosesRecords, .queueNearRetention: self = .queues
         case .nodePaused, .inSyncFlapping, .slowRequests, .writesSlowed: self = .latency
         case .sharedHost, .sharedZone: self = .redundancy
         case .certificateExpires, .certificateExpired, .credentialsUnusable: self = .certificates

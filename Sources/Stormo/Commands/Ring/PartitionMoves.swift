@@ -72,14 +72,9 @@ enum PartitionMoves {
         }
     }
 
-    /// How many replicas on living nodes do not have all records yet.
-    static func behind(_ topics: [TopicInfo], in cluster: ClusterState, trailing: TrailingNodes = TrailingNodes([]))
-        -> Int
-    {
-        let living = Set(cluster.members.filter { $0.state == .alive }.map(\.identity.id))
-        return topics.flatMap(\.partitions).reduce(0) { count, partition in
-            count + partition.replicas.count { living.contains($0) && !trailing.isCurrent($0, in: partition) }
-        }
+    /// How many replicas on nodes that are up do not have all records yet.
+    static func behind(_ topics: [TopicInfo], in model: Availability) -> Int {
+        topics.flatMap(\.partitions).flatMap(model.missing).count { model.nodes[$0] != .down }
     }
 
     /// The members that a change leaves, with their zones. Their tokens are not those of the ring.

@@ -46,11 +46,12 @@ struct RingWait: Sendable {
         defer { display.clear() }
         while true {
             // Nodes that are going away may leave a question unanswered: the next one is answered by others.
-            if let topics = try? await client.topics(), let cluster = client.cluster, let ring = cluster.ring {
-                let reports = await client.statisticsOfNodes()
-                let impairments = PartitionMoves.Impairments(in: cluster, reports: reports)
+            if let topics = try? await client.topics(), let answers = try? await ClusterAnswers(ofNodes: client),
+                let ring = answers.cluster.ring
+            {
+                let impairments = PartitionMoves.Impairments(in: answers.cluster, reports: answers.statistics)
                 let left = PartitionMoves.left(topics, in: ring.layout, despite: impairments).count
-                let behind = PartitionMoves.behind(topics, in: cluster, trailing: TrailingNodes(reports))
+                let behind = PartitionMoves.behind(topics, in: Availability(answers))
                 if left == 0, behind == 0 { return impairments.notes(in: ring.layout) }
                 display.show(left > 0 ? PartitionMoves.text(left) : "\(behind) copies of partitions catch up")
             }

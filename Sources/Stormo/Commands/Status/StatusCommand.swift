@@ -23,7 +23,7 @@ struct StatusCommand: AsyncParsableCommand {
     @Flag(name: .long, help: "Show all statistics of every node.") var statistics = false
 
     func run() async throws {
-        let session = try ClientSession(flags, name: "status")
+        let session = try ClientSession(reporting: flags, name: "status")
         let answers = try await Self.orDown(format) {
             try await session.run(needsRing: false) { try await ClusterAnswers.settled(from: $0, retries: 2) }
         }

@@ -60,13 +60,13 @@ struct StatusReport: Encodable, Sendable, Hashable {
     var epoch: UInt32
     /// Replicas of every key in force.
     var replicas: Int
-    /// Nodes that may be down while every key can be read and written; absent without a ring.
+    /// Further nodes that may fail while every key and partition can be read and written; absent without a ring.
     var failuresTolerated: Int?
     /// What the ring is changing to, in words.
     var change: String?
     /// The nodes of the ring.
     var nodes: [Node]
-    /// Living gateways, agents, and nodes that hold no keys, by name.
+    /// Living nodes that hold no keys, by name. Gateways and agents are no members.
     var others: [String]
     /// The topics, by name; absent when no node reported them.
     var topics: [Topic]?
@@ -84,7 +84,8 @@ struct StatusReport: Encodable, Sendable, Hashable {
         self.cluster = cluster.name
         epoch = ring?.epoch.rawValue ?? 0
         replicas = ring?.replicas ?? 0
-        failuresTolerated = Redundancy(answers).failuresTolerated
+        let diagnosis = ClusterDiagnosis(answers)
+        failuresTolerated = diagnosis.model.failuresTolerated
         change = RingReport(cluster, statistics: []).change?.words
         nodes = cluster.ringMembers.map { member in
             let found = answers.statistics.first { $0.member.id == member.id }.flatMap { try? $0.statistics.get() }
@@ -98,17 +99,15 @@ struct StatusReport: Encodable, Sendable, Hashable {
         others = cluster.members.filter {
             $0.state == .alive && $0.identity.role != .tool && ring?.member($0.identity.id) == nil
         }.map(\.identity.name).sorted()
-        let partitions = PartitionHealth(answers)
         topics = try? answers.topics.get().map { topic in
-            let unknown = topic.partitions.count(where: answers.isUnknown)
+            let unknown = topic.partitions.count { diagnosis.model.state(of: $0, in: topic) == .unknown }
             return Topic(
                 name: topic.name, partitions: topic.partitions.count,
-                underReplicated: topic.partitions.count { !partitions.missing(of: $0).isEmpty },
+                underReplicated: topic.partitions.count { !diagnosis.model.missing(of: $0).isEmpty },
                 withoutPrimary: topic.partitions.count { $0.extent == nil } - unknown,
                 unknown: unknown > 0 ? unknown : nil, records: topic.records, bytes: topic.bytes)
         }.sorted { $0.name < $1.name }
         queues = answers.queues?.map(QueueReport.init)
-        let diagnosis = ClusterDiagnosis(answers)
         notes = diagnosis.notes
         problems = diagnosis.problems
     }
@@ -120,7 +119,7 @@ struct StatusReport: Encodable, Sendable, Hashable {
             epoch == 0
             ? "no ring yet" : "ring \(epoch), \(replicas) replicas" + (change.map { ", changing: \($0)" } ?? "")
         let verdict = problems.isEmpty ? "ok" : problems.count == 1 ? "1 problem" : "\(problems.count) problems"
-        let risk = failuresTolerated == 0 ? ", tolerates no failure" : ""
+        let risk = failuresTolerated == 0 ? ", tolerates no \(alive < nodes.count ? "further " : "")failure" : ""
         var lines = ["cluster \(cluster): \(verdict), \(alive) of \(nodes.count) nodes alive, \(ring)\(risk)"]
         var table = TextTable([
             .init("NODE"), .init("STATE"), .init("ADDRESS"), .init("ZONE"), .init("OWNS", right: true), .init("ID"),

@@ -1,5 +1,6 @@
 import ArgumentParser
 import CommandKit
+import Diagnosis
 import Settings
 import StormoClient
 import Wire
@@ -37,7 +38,8 @@ struct TopicCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "describe", abstract: "Show how a topic is kept, and its partitions.",
             discussion:
-                "MISSING are replicas that do not hold everything acknowledged. Exits with 1 when there is none.")
+                "MISSING are replicas that do not hold everything acknowledged. STATE says what a publish and a read would find. Exits with 1 when there is no such topic."
+        )
 
         @Argument(help: "The topic.") var topic: String
         @OptionGroup var flags: ClientFlags
@@ -47,7 +49,9 @@ struct TopicCommand: AsyncParsableCommand {
             let name = try TopicCommand.name(topic)
             let session = try ClientSession(flags, name: "topic")
             let report = try await session.run { client in
-                TopicReport(try await TopicCommand.topic(name, by: client), in: client.cluster)
+                let nodes = SideTask { try await ClusterAnswers(ofNodes: client) }
+                let topic = try await TopicCommand.topic(name, by: client)
+                return TopicReport(topic, in: client.cluster, model: Availability(try await nodes.value))
             }
             format.print(report, lines: report.lines)
         }

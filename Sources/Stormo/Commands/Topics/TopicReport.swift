@@ -1,4 +1,5 @@
 import CommandKit
+import Diagnosis
 import Settings
 import StormoClient
 import Wire
@@ -21,6 +22,14 @@ struct TopicReport: Encodable, Sendable, Hashable {
         var nextOffset: UInt64?
         /// Bytes on one replica.
         var bytes: UInt64?
+        /// `ok`, `under_replicated`, `not_writable`, `unavailable` or `unknown`. Only `describe` has it, like `down`.
+        var state: String?
+        /// The replicas whose nodes take no records, whether or not they are in the in-sync set.
+        var down: [String]?
+
+        func text(of nodes: [String]) -> String {
+            nodes.map { down?.contains($0) == true ? "\($0) (down)" : $0 }.joined(separator: ",")
+        }
 
         /// The primary, with a note when it does not serve the partition.
         var primaryText: String {
@@ -51,7 +60,7 @@ struct TopicReport: Encodable, Sendable, Hashable {
     var partitions: [Partition]
 
     /// Puts a report together; nodes are called by their names where the cluster knows them.
-    init(_ topic: TopicInfo, in cluster: ClusterState?) {
+    init(_ topic: TopicInfo, in cluster: ClusterState?, model: Availability? = nil) {
         let labels = NodeLabels(of: [topic], in: cluster)
         self.name = topic.name
         id = "\(topic.id)"
@@ -65,10 +74,23 @@ struct TopicReport: Encodable, Sendable, Hashable {
                 partition: partition.index, primary: partition.primary == .none ? nil : labels[partition.primary],
                 replicas: partition.replicas.map { labels[$0] }, inSync: partition.inSync.map { labels[$0] },
                 firstOffset: partition.extent?.firstOffset, nextOffset: partition.extent?.highWatermark,
-                bytes: partition.extent?.bytes)
+                bytes: partition.extent?.bytes, state: model.map { Self.word(for: $0.state(of: partition, in: topic)) },
+                down: model.map { model in
+                    partition.replicas.filter { !model.nodes.meets(.append, $0) }.map { labels[$0] }
+                })
         }
         records = topic.records
         bytes = topic.bytes
+    }
+
+    private static func word(for state: Availability.PartitionState) -> String {
+        switch state {
+        case .ok: "ok"
+        case .underReplicated: "under_replicated"
+        case .unknown: "unknown"
+        case .notWritable: "not_writable"
+        case .electing, .unavailable: "unavailable"
+        }
     }
 
     /// Replicas of each partition: fewer than configured while there are too few nodes.
@@ -76,7 +98,10 @@ struct TopicReport: Encodable, Sendable, Hashable {
         fewestReplicas < replicationFactor ? "\(fewestReplicas) of \(replicationFactor)" : "\(replicationFactor)"
     }
 
-    private var fewestReplicas: Int { partitions.map(\.replicas.count).min() ?? 0 }
+    /// A partition whose register cannot be read lists no replicas.
+    private var fewestReplicas: Int {
+        partitions.map(\.replicas.count).filter { $0 > 0 }.min() ?? Int(replicationFactor)
+    }
 
     private var retention: String {
         let bounds = [
@@ -105,14 +130,14 @@ struct TopicReport: Encodable, Sendable, Hashable {
     var lines: [String] {
         var table = TextTable([
             .init("PARTITION", right: true), .init("PRIMARY"), .init("IN SYNC"), .init("MISSING"),
-            .init("FIRST", right: true), .init("NEXT", right: true), .init("SIZE", right: true),
+            .init("FIRST", right: true), .init("NEXT", right: true), .init("SIZE", right: true), .init("STATE"),
         ])
         for partition in partitions {
             table.add([
-                "\(partition.partition)", partition.primaryText, partition.inSync.joined(separator: ","),
-                partition.replicas.filter { !partition.inSync.contains($0) }.joined(separator: ","),
+                "\(partition.partition)", partition.primaryText, partition.text(of: partition.inSync),
+                partition.text(of: partition.replicas.filter { !partition.inSync.contains($0) }),
                 Text.known(partition.firstOffset), Text.known(partition.nextOffset),
-                Text.known(partition.bytes) { Text.size(bytes: $0) },
+                Text.known(partition.bytes) { Text.size(bytes: $0) }, partition.state?.replacing("_", with: " ") ?? "?",
             ])
         }
         let needed = TopicConfiguration(replicationFactor: replicationFactor, minInSync: minInSync)

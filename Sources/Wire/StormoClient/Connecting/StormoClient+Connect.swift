@@ -1,4 +1,5 @@
 public import Logging
+import NIOCore
 
 extension StormoClient {
     /// Connects to a cluster, calls `body` with a client that is ready, and shuts the client down when `body` ends.
@@ -37,7 +38,7 @@ extension StormoClient {
     private func waitUntilConnected(by running: Task<Void, any Error>, needsRing: Bool) async throws {
         do {
             try await withTaskCancellationHandler {
-                try await waitUntilReady(timeoutMs: configuration.connectTimeoutMs)
+                try await waitForSeeds()
             } onCancel: {
                 running.cancel()
             }
@@ -45,5 +46,22 @@ extension StormoClient {
             guard Task.isCancelled || !needsRing && cluster != nil else { throw error }
         }
         try Task.checkCancellation()
+    }
+
+    private func waitForSeeds() async throws(ClientError) {
+        guard let silentMs = configuration.silentSeedsWaitMs else {
+            return try await waitUntilReady(timeoutMs: configuration.connectTimeoutMs)
+        }
+        let (stepMs, engine) = (ClientLimits.seedsWaitMs + 200, router.engine)
+        var waitedMs: UInt64 = 0
+        while true {
+            let timeoutMs = min(stepMs, configuration.connectTimeoutMs - waitedMs)
+            do throws(ClientError) { return try await waitUntilReady(timeoutMs: timeoutMs) } catch {
+                waitedMs += timeoutMs
+                guard case .unreachable = error, waitedMs < configuration.connectTimeoutMs else { throw error }
+                guard waitedMs + stepMs > silentMs else { continue }
+                if (try? await engine.eventLoop.submit { engine.areSeedsSilent }.get()) != false { throw error }
+            }
+        }
     }
 }

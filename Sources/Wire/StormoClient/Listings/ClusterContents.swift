@@ -4,8 +4,8 @@ package import Wire
 /// All topics, queues and consumer groups. Each register is read once, and they share one survey of the primaries.
 package struct ClusterContents: Sendable {
     package private(set) var topics: Result<[TopicInfo], ClientError>
-    /// Set only if `topics` has failed.
-    package private(set) var survivingTopics: SurvivingTopics?
+    /// Empty when the queues could not be read.
+    package private(set) var queuePlaces: [QueuePlace] = []
     /// The nodes that did not report on their partitions in time.
     package private(set) var lateNodes: Set<NodeID> = []
     /// Nil when they could not be read.
@@ -36,12 +36,12 @@ package struct ClusterContents: Sendable {
             survey = await LogSurvey(listed, client: client)
         } catch {
             topics = .failure(error)
-            if error.lacksQuorum { survivingTopics = await SurvivingTopics(from: client) }
             return
         }
         topics = .success(survey.topics)
         lateNodes = survey.lateNodes
         let found = await readQueues.value
+        queuePlaces = (found ?? []).map { QueuePlace(name: $0.name, topic: $0.definition.topic, id: $0.definition.id) }
         let described = SideTask { await queueListing.describe(found ?? [], in: survey) }
         let positions = await readPositions.value
         groupsIdleMs = groupListing.idleMs(positions ?? [], in: survey)

@@ -85,8 +85,15 @@ extension StormoClient {
         let nodes = cluster.map { cluster in
             cluster.ringMembers.map(\.id).filter { cluster.state(of: $0) == .alive || answering.contains($0) }
         }
-        return await withTaskGroup(of: (NodeID, Answer?).self) { group in
-            for node in nodes ?? [] {
+        return await fromNodes(nodes ?? [], ask)
+    }
+
+    /// The same for these nodes.
+    package func fromNodes<Answer: Sendable>(
+        _ nodes: [NodeID], _ ask: @escaping @Sendable (StormoClient, NodeID) async throws(ClientError) -> Answer
+    ) async -> [NodeID: Answer] {
+        await withTaskGroup(of: (NodeID, Answer?).self) { group in
+            for node in nodes {
                 group.addTask {
                     var answer: Answer?
                     do throws(ClientError) { answer = try await ask(self, node) } catch {}

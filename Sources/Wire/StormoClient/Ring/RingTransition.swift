@@ -134,15 +134,30 @@ extension StormoClient {
                         let error = ClientError.unreachable("'\(member.name)' is \(state == .dead ? "dead" : "gone")")
                         return (index, NodeReport(member: member, statistics: .failure(error)))
                     }
-                    do throws(ClientError) {
-                        let statistics = try await self.statistics(of: member.id)
-                        return (index, NodeReport(member: member, statistics: .success(statistics)))
-                    } catch { return (index, NodeReport(member: member, statistics: .failure(error))) }
+                    let statistics = await self.statistics(ofMember: member)
+                    return (index, NodeReport(member: member, statistics: statistics))
                 }
             }
             var found: [(Int, NodeReport)] = []
             for await statistics in group { found.append(statistics) }
             return found.sorted { $0.0 < $1.0 }.map(\.1)
         }
+    }
+
+    /// Gives up early on a node that is silent here and that gossip doubts too.
+    private func statistics(ofMember member: RingMember) async -> Result<NodeStatistics, ClientError> {
+        let (results, sink) = AsyncStream<Result<NodeStatistics, ClientError>>.makeStream()
+        let asking = SideTask { () async -> Void in
+            do throws(ClientError) { sink.yield(.success(try await self.statistics(of: member.id))) } catch {
+                sink.yield(.failure(error))
+            }
+        }
+        let doubting = SideTask {
+            try await Task.sleep(for: .milliseconds(ClientLimits.directConnectionWaitMs))
+            while self.cluster?.state(of: member.id) == .alive { try await Task.sleep(for: .milliseconds(50)) }
+            sink.yield(.failure(.unreachable("'\(member.name)' has not answered in time")))
+        }
+        defer { withExtendedLifetime((asking, doubting)) {} }
+        return await results.first { _ in true } ?? .failure(.closed)
     }
 }

@@ -32,9 +32,10 @@ final class ClusterRefresher {
     }
 
     /// Probes the nodes that are not heard, whose clock may be wrong or whose cluster is unknown, so that no caller has to find out
-    /// whether they are back.
+    /// whether they are back. It probes all nodes once a refresh has gone unanswered.
     func probeDoubtful() {
-        for link in engine.open.all where !link.isHeard || !link.isClockRight || !link.isInCluster {
+        let isOverdue = !engine.contact.isYounger(thanMs: engine.configuration.refreshIntervalMs * 3 / 2)
+        for link in engine.open.all where isOverdue || !link.isHeard || !link.isClockRight || !link.isInCluster {
             probe(link, timeoutMs: engine.configuration.refreshIntervalMs)
         }
     }

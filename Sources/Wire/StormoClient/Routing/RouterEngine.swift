@@ -12,6 +12,7 @@ final class RouterEngine: @unchecked Sendable {
     let eventLoop: any EventLoop
     let clock: ClientClock
     let counters = ClientCounters()
+    let contact = ClusterContact()
     /// This process's parts of traces.
     let spans = SpanReporter()
     /// The cluster as last heard, for every thread.
@@ -135,6 +136,9 @@ final class RouterEngine: @unchecked Sendable {
 
     /// The nodes that answer at present, whatever the others think of them.
     var answering: Set<NodeID> { open.answering }
+
+    /// Whether no address has answered or refused yet.
+    var areSeedsSilent: Bool { links.allSatisfy(\.isNew) }
 
     /// What every address says, for people.
     private var report: String {
@@ -342,6 +346,7 @@ final class RouterEngine: @unchecked Sendable {
     /// The connection of a link ended with these requests in flight.
     func lost(_ link: NodeLink, node: NodeID?, _ requests: [Operation], _ reason: CloseReason) {
         let wasInUse = open.remove(link, to: node)
+        if open.isEmpty { contact.reset() }
         guard lifecycle == .running else { return }
         if wasInUse {
             // Another address may lead to the same node.
@@ -555,6 +560,7 @@ final class RouterEngine: @unchecked Sendable {
         } else if ring != nil {
             return
         }
+        contact.record()
         for (node, isDoubted) in state.doubts { open[node]?.isDoubted = isDoubted }
         let previous = cluster.withLock { $0 }
         // Who is cut off is not believed while somebody answers who sees more of the cluster.

@@ -18,7 +18,7 @@ extension MessageType {
         case .diskProbe, .diskProbed: .diskProbes
         case .diskReport, .liveScan: .sixthRelease
         case .linkReport, .topicCopiesRequest, .distanceReport, .distantRequest, .distantNodes: .seventhRelease
-        case .changeKeySet, .keySetRequest, .namedWrite: .eighthRelease
+        case .changeKeySet, .keySetRequest, .namedWrite, .queueCopiesRequest: .eighthRelease
         case .featuresRequest, .featureReport: .featureReports
         case .clockRequest, .clockReading, .confirmClocks: .fourthRelease
         case .timeRequest, .timeReading: .fifthRelease

@@ -138,6 +138,7 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
     case extentsRequest = 121
     case extents = 122
     case topicCopiesRequest = 123
+    case queueCopiesRequest = 124
 
     // Time and dates.
     case timeRequest = 126
@@ -176,7 +177,8 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
             64
         case .hello, .challenge, .proof, .welcome, .error, .scanPin, .watchRequest, .hold, .electPrimary,
             .subscribe, .deleteIncarnation, .linkReport, .changeRing, .forgetMember, .distantNodes,
-            .rangeRequest, .treeRequest, .marks, .topicCopiesRequest, .timeReading, .tapRequest:
+            .rangeRequest, .treeRequest, .marks, .topicCopiesRequest, .queueCopiesRequest, .timeReading,
+            .tapRequest:
             4_096
         case .gossip:
             1_048_576

@@ -253,6 +253,7 @@ extension ProtocolTable {
         {"number":121,"name":"extentsRequest","from":"client","answers":["extents"],"body":"keyed","fields":[{"name":"partitions","type":"partition","list":4096}]},
         {"number":122,"name":"extents","body":"keyed","fields":[{"name":"logs","type":"servedLog","list":4096}]},
         {"number":123,"name":"topicCopiesRequest","from":"client","answers":["scanAnswer"],"body":"short","fields":[{"name":"after","type":"prefix"}]},
+        {"number":124,"name":"queueCopiesRequest","from":"client","answers":["scanAnswer"],"body":"short","fields":[{"name":"after","type":"prefix"}]},
         {"number":126,"name":"timeRequest","from":"client, node","answers":["timeReading"],"body":"small"},
         {"number":127,"name":"timeReading","body":"short","fields":[{"name":"host_ms","type":"clock"},{"name":"time_ms","type":"clock"},{"name":"decided_ms","type":"clock"},{"name":"floor_ms","type":"clock"},{"name":"is_floor_agreed","type":"bool"},{"name":"leads","type":"leads"}]},
         {"number":128,"name":"ping","from":"client, node","answers":["pong"],"body":"small"},

@@ -6,7 +6,7 @@ extension Message {
         switch self {
         case .clusterRequest, .statsRequest, .peersRequest, .featuresRequest, .clockRequest, .ping, .reachRequest,
             .aboutRequest, .eventsRequest, .historyRequest, .traceRequest, .describeTopics, .offsetRequest,
-            .extentsRequest, .topicCopiesRequest, .distantRequest:
+            .extentsRequest, .topicCopiesRequest, .queueCopiesRequest, .distantRequest:
             true
         case .repairRequest(let request): !request.begin
         case .changeRing(let request): request.dryRun

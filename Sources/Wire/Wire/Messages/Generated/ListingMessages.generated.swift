@@ -83,3 +83,21 @@ public struct TopicCopiesRequest: Hashable, Sendable {
         after = try reader.keyPrefix("after")
     }
 }
+
+/// Is like `topicCopiesRequest`, for the registers of queues. Needs the feature `eighthRelease`.
+public struct QueueCopiesRequest: Hashable, Sendable {
+    /// The `resume_after` of the previous page; empty at first.
+    public var after: [UInt8]
+
+    public init(after: [UInt8]) {
+        self.after = after
+    }
+
+    func encode(into writer: inout ByteWriter) {
+        writer.keyPrefix(after)
+    }
+
+    init(from reader: inout ByteReader) throws(WireError) {
+        after = try reader.keyPrefix("after")
+    }
+}

@@ -231,6 +231,8 @@ public enum Message: Hashable, Sendable {
     indirect case extents(Extents)
     /// Asks for a page of the node's own copies of the topics' registers, without values and with tombstones.
     indirect case topicCopiesRequest(TopicCopiesRequest)
+    /// Is like `topicCopiesRequest`, for the registers of queues.
+    indirect case queueCopiesRequest(QueueCopiesRequest)
     /// Replaces `clockRequest`.
     case timeRequest
     /// A node's clocks, with a time of day that may lie before or after the cluster's time.
@@ -381,6 +383,7 @@ public enum Message: Hashable, Sendable {
         case .extentsRequest: .extentsRequest
         case .extents: .extents
         case .topicCopiesRequest: .topicCopiesRequest
+        case .queueCopiesRequest: .queueCopiesRequest
         case .timeRequest: .timeRequest
         case .timeReading: .timeReading
         case .ping: .ping
@@ -514,6 +517,7 @@ public enum Message: Hashable, Sendable {
         case .extentsRequest(let body): body.encode(into: &writer)
         case .extents(let body): body.encode(into: &writer)
         case .topicCopiesRequest(let body): body.encode(into: &writer)
+        case .queueCopiesRequest(let body): body.encode(into: &writer)
         case .timeRequest: break
         case .timeReading(let body): body.encode(into: &writer)
         case .ping: break
@@ -647,6 +651,7 @@ public enum Message: Hashable, Sendable {
         case .extentsRequest: self = .extentsRequest(try ExtentsRequest(from: &reader))
         case .extents: self = .extents(try Extents(from: &reader))
         case .topicCopiesRequest: self = .topicCopiesRequest(try TopicCopiesRequest(from: &reader))
+        case .queueCopiesRequest: self = .queueCopiesRequest(try QueueCopiesRequest(from: &reader))
         case .timeRequest: self = .timeRequest
         case .timeReading: self = .timeReading(try TimeReading(from: &reader))
         case .ping: self = .ping

@@ -1,0 +1,154 @@
+import Settings
+package import StormoClient
+package import Wire
+
+/// Which keys, partitions and queues fail. Every view of the cluster reads this model; `without` asks it about a further failure.
+package struct Availability: Sendable {
+    /// How a partition is, from the best to the worst.
+    package enum PartitionState: Comparable, Sendable {
+        case ok, underReplicated
+        /// Its primary may serve it, but has not said so.
+        case unknown
+        case notWritable
+        /// It has no primary, and a replica can take over.
+        case electing
+        case unavailable
+
+        /// Whether requests fail.
+        package var fails: Bool { self > .unknown }
+    }
+
+    /// The keys that lack a quorum.
+    struct LostKeys {
+        /// Their part of all keys, 0 to 1.
+        var share = 0.0
+        /// Their replicas that do not meet the need.
+        var missing: Set<NodeID> = []
+
+        /// The share for people, such as `12.5 %`; never 0, since some keys are a problem however few.
+        var percent: String { "\(Text.fixed(max(share * 100, 0.1), digits: share >= 1 ? 0 : 1)) %" }
+    }
+
+    /// The replicas of some keys. While the keys move, there are two sets, and each needs its majority.
+    private typealias Replicas = [[NodeID]]
+
+    package private(set) var nodes: NodeConditions
+    private let answers: ClusterAnswers
+    private let trailing: TrailingNodes
+    private var shares: [Replicas: Double] = [:]
+
+    /// The cluster as it is now.
+    package init(_ answers: ClusterAnswers) {
+        (self.answers, nodes, trailing) = (answers, NodeConditions(answers), TrailingNodes(answers.statistics))
+        for segment in answers.cluster.ring?.segments ?? [] {
+            shares[[segment.replicas, segment.next].compactMap { $0?.sorted() }, default: 0] += segment.range.share
+        }
+    }
+
+    /// The cluster after these nodes have stopped, and others have taken over from them.
+    package func without(_ stopped: some Sequence<NodeID>) -> Availability {
+        var model = self
+        model.nodes = nodes.stopping(Set(stopped))
+        return model
+    }
+
+    /// The members in one of these conditions.
+    package func members(_ conditions: NodeConditions.Condition...) -> [NodeID] {
+        answers.cluster.ringMembers.map(\.id).filter { conditions.contains(nodes[$0]) }
+    }
+
+    /// The members that are down, or that do only a part of their work.
+    package var faulty: [NodeID] { members(.down, .recovering, .hung, .stalled, .full) }
+
+    /// How many further nodes may fail while everything stays available; nil if that is not known.
+    package var failuresTolerated: Int? {
+        guard !shares.isEmpty, !answers.isCutOff else { return nil }
+        func margin(_ model: Availability) -> Int {
+            let ofPartitions = answers.knownTopics.flatMap { topic in
+                topic.partitions.map { model.margin(of: $0, in: topic) }
+            }
+            return (shares.keys.map { model.margin(of: $0, .write) } + ofPartitions).min() ?? 0
+        }
+        // A node that alone connects others counts for more than one.
+        if nodes.hasCuts, members(.works).contains(where: { margin(without([$0])) < 0 }) { return 0 }
+        return max(0, margin(self))
+    }
+
+    // MARK: Keys
+
+    /// The keys for which no replica finds a quorum, or else `coordinator`.
+    func lostKeys(_ need: NodeConditions.Need, from coordinator: NodeID? = nil) -> LostKeys {
+        shares.filter { margin(of: $0.key, need, from: coordinator) < 0 }.reduce(into: LostKeys()) { lost, part in
+            lost.share += part.value
+            lost.missing.formUnion(part.key.joined().filter { !nodes.meets(need, $0) })
+        }
+    }
+
+    /// Whether every key has a quorum for such requests.
+    package func servesAllKeys(_ need: NodeConditions.Need) -> Bool { !shares.isEmpty && lostKeys(need).share == 0 }
+
+    func serves(_ key: Key, _ need: NodeConditions.Need) -> Bool {
+        guard let ring = answers.cluster.ring else { return false }
+        return margin(of: [ring.replicas(of: key.token), ring.nextReplicas(of: key.token)].compactMap(\.self), need)
+            >= 0
+    }
+
+    /// The replicas beyond a quorum that the best coordinator finds; negative if it finds none.
+    private func margin(of replicas: Replicas, _ need: NodeConditions.Need, from coordinator: NodeID? = nil) -> Int {
+        (coordinator.map { [$0] } ?? replicas.joined().filter { nodes[$0] != .down }).compactMap { coordinator in
+            replicas.map { nodes.count($0, meeting: need, from: coordinator) - ($0.count / 2 + 1) }.min()
+        }.max() ?? -1
+    }
+
+    // MARK: Partitions and queues
+
+    /// The replicas that do not work or are behind. A dead one may still be in the in-sync set, which never gets smaller than
+    /// publishing needs.
+    package func missing(of partition: PartitionInfo) -> [NodeID] {
+        partition.replicas.filter { !trailing.isCurrent($0, in: partition) || !nodes.meets(.append, $0) }
+    }
+
+    /// The replicas beyond those that a publish needs; negative if it would be refused.
+    func margin(of partition: PartitionInfo, in topic: TopicInfo) -> Int {
+        let current = partition.replicas.filter { trailing.isCurrent($0, in: partition) }
+        let leaders = current.filter { nodes.meets(.append, $0) }
+        let reached = leaders.map { nodes.count(current, meeting: .append, from: $0) }.max() ?? 0
+        return reached - topic.inSyncMinimum(of: partition)
+    }
+
+    /// What a publish and a read would find.
+    package func state(of partition: PartitionInfo, in topic: TopicInfo) -> PartitionState {
+        // An election and a smaller in-sync set both need a write of the partition's register.
+        let register = PartitionConfiguration.key(PartitionID(topic: topic.id, index: partition.index))
+        let canChange = serves(register, .coordinate)
+        guard partition.extent != nil else {
+            let (primary, isLate) = (nodes[partition.primary], answers.lateNodes.contains(partition.primary))
+            if primary == .unknown || primary != .down && isLate { return .unknown }
+            return canChange && partition.inSync.contains { nodes[$0] != .down } ? .electing : .unavailable
+        }
+        let isBlocked = !canChange && partition.inSync.contains { !nodes.meets(.append, $0) }
+        if isBlocked || margin(of: partition, in: topic) < 0 { return .notWritable }
+        return missing(of: partition).isEmpty ? .ok : .underReplicated
+    }
+
+    /// The queues that refuse receives from some partition, by name.
+    var failingQueues: [String] {
+        let topics = Dictionary(answers.knownTopics.map { ($0.name, $0) }) { first, _ in first }
+        let unreadable = Set(answers.survivingTopics?.unreadable ?? [])
+        return answers.queuePlaces.filter { queue in
+            let topic = queue.topic.flatMap { topics[$0] }
+            return queue.topic.map(unreadable.contains) == true
+                || queue.registers(partitions: topic?.configuration.partitions ?? 0).contains {
+                    !serves($0, .coordinate)
+                }
+                || topic.map { topic in topic.partitions.contains { state(of: $0, in: topic) == .unavailable } } == true
+        }.map(\.name).sorted()
+    }
+}
+
+extension TopicInfo {
+    /// How many replicas in sync the partition needs to take records.
+    func inSyncMinimum(of partition: PartitionInfo) -> Int {
+        configuration.inSyncMinimum(ofReplicas: partition.replicas.count)
+    }
+}
