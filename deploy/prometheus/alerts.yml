@@ -10,6 +10,17 @@ groups:
           summary: Some data cannot be read or written ({{ $labels.kind }}).
           action: Run `stormo doctor`.
 
+      - alert: StormoNoGatewayWorks
+        # The first line keeps it quiet where no gateway is scraped, and firing where service discovery has removed the dead ones.
+        expr: >-
+          count(max_over_time(up{job="stormo"}[1h]))
+          unless count(up{job="stormo"} == 1 unless on (job, instance) stormo_cluster_problems{kind="gateway_cut_off"} > 0)
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: No gateway answers, or those that answer reach no node.
+          action: Run `stormo status`. If the nodes work, read the gateways' logs.
+
       - alert: StormoNeedsAction
         expr: max by (kind) (stormo_cluster_problems{severity="degraded"}) > 0
         for: 5m
