@@ -111,6 +111,15 @@ extension ProcessTests {
             }
         }
 
+        @Test func `every service may raise the priority of its threads`() throws {
+            let units = "\(Project.root)/deploy/systemd"
+            for unit in try FileManager.default.contentsOfDirectory(atPath: units) {
+                #expect(
+                    try String(contentsOfFile: "\(units)/\(unit)", encoding: .utf8).contains("\nLimitNICE=-5\n"),
+                    "\(unit)")
+            }
+        }
+
         @Test func `a service manager hears that a node is ready, works, and stops`() async throws {
             let directory = try TestDirectory()
             let manager = try NotifySocket(path: directory.newPath("notify"))
