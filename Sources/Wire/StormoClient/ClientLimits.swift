@@ -23,6 +23,8 @@ enum ClientLimits {
     /// How long a node with writes in flight may say nothing before it is pinged, and then before others are asked about it, in
     /// milliseconds. Gossip needs twice this time for a suspicion.
     static let silenceMs: UInt64 = 100
+    /// A node that has sent a frame within this time is not blamed for a timeout.
+    static let respondingMs: Int64 = 500
     /// How often they are asked from then on, in milliseconds.
     static let suspicionPollMs: UInt64 = 35
     /// The pause before a lost conditional write is repeated, in milliseconds. Other clients with lost writes of the key must read it

@@ -53,6 +53,8 @@ final class NodeLink: ConnectionDelegate, @unchecked Sendable {
     private var lastLogged: String?
     private var clockProbe = ClockProbe()
     private var silence = SilenceWatch()
+    /// The count of received frames, and the sweep that first saw it.
+    private var heard = (frames: UInt64(0), at: NIODeadline.uptimeNanoseconds(0))
 
     init(address: String, engine: RouterEngine, configuration: TransportConfiguration) {
         self.address = address
@@ -140,6 +142,14 @@ final class NodeLink: ConnectionDelegate, @unchecked Sendable {
     var isPresumedGone: Bool { isSilent && isDoubted }
 
     var silenceReport: String { "'\(name)' at \(address) does not respond, and other nodes miss it too" }
+
+    /// Called at each sweep, which spares the path of responses a reading of the clock.
+    func recordFrames(at now: NIODeadline) {
+        if let frames = connection?.framesIn, frames != heard.frames { heard = (frames, now) }
+    }
+
+    /// Whether any frame has arrived lately. Known only while requests are in flight.
+    func hasResponded(withinMs: Int64, at now: NIODeadline) -> Bool { now - heard.at < .milliseconds(withinMs) }
 
     /// The next step for the writes that wait for the node.
     func examineSilence(at now: NIODeadline) -> SilenceWatch.Step {

@@ -421,8 +421,9 @@ final class RouterEngine: @unchecked Sendable {
         if seedCheck.isCountingDown { checkSeeds() }
         let now = NIODeadline.now()
         for link in links where link.requests.count > 0 {
+            link.recordFrames(at: now)
             let (over, silent, hasWrites) = link.requests.sweep(at: now)
-            for operation in over { end(operation, at: link) }
+            for operation in over { end(operation, at: link, now) }
             for operation in silent { askAnother(operation, than: link, now) }
             if hasWrites || link.isPresumedGone { examineSilence(of: link, now) }
         }
@@ -462,12 +463,12 @@ final class RouterEngine: @unchecked Sendable {
     }
 
     /// Ends an operation in flight whose time is up.
-    private func end(_ operation: Operation, at link: NodeLink) {
+    private func end(_ operation: Operation, at link: NodeLink, _ now: NIODeadline) {
         operation.inFlight -= 1
         guard !operation.isDone else { return }
         counters.count(.timeouts)
         link.isSilent = true
-        let detail = "'\(link.name)' at \(link.address) has not answered in time"
+        let detail = timeoutReport(for: operation, at: link, "in time", now)
         if operation.isOnce {
             counters.count(.outcomesUnknown)
             operation.complete(.failure(.outcomeUnknown(detail)))
@@ -483,7 +484,7 @@ final class RouterEngine: @unchecked Sendable {
         link.isSilent = true
         operation.attemptDeadline = .distantFuture
         if case .primary = operation.route {
-            let detail = "'\(link.name)' at \(link.address) has not answered for \(operation.attemptMs) ms"
+            let detail = timeoutReport(for: operation, at: link, "for \(operation.attemptMs) ms", now)
             return operation.complete(.failure(.unreachable(detail)))
         }
         counters.count(.retries)

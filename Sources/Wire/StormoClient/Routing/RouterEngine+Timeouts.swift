@@ -1,0 +1,23 @@
+import NIOCore
+import Synchronization
+import Wire
+
+extension RouterEngine {
+    /// Explains a request without a response. Its node may only be waiting for others, and is then not named.
+    ///
+    /// - Parameter wait: completes "has not answered".
+    func timeoutReport(for operation: Operation, at link: NodeLink, _ wait: String, _ now: NIODeadline) -> String {
+        let silence = "'\(link.name)' at \(link.address) has not answered \(wait)"
+        guard let view = cluster.withLock({ $0 }), let ring = view.ring, let node = link.nodeID,
+            view.state(of: node) == .alive
+        else { return silence }
+        // The view may be that of a node which is cut off, so a node that this client hears is not missing.
+        let missing = ring.members.filter { view.state(of: $0.id) != .alive && open[$0.id]?.isHeard != true }
+        // The client pings a node only while writes wait, so the node of a read may be silent and healthy.
+        let mayLackQuorum = !operation.isOnce && missing.count > ring.layout.replicas - ring.layout.quorum
+        let recentMs = min(ClientLimits.respondingMs, operation.isOnce ? .max : operation.attemptMs / 2)
+        guard mayLackQuorum || link.hasResponded(withinMs: recentMs, at: now) else { return silence }
+        let names = missing.map(\.name).sorted().joined(separator: ", ")
+        return "the cluster has not answered \(wait)" + (missing.isEmpty ? "" : "; not responding: \(names)")
+    }
+}
