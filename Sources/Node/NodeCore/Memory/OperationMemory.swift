@@ -89,13 +89,31 @@ extension RegisterCoordinator {
 
     private mutating func refuse(_ operation: Operation, lacking share: String, _ context: inout NodeContext) {
         context.counters[.overloaded] += 1
+        let awaited = nodesBlockingMemory(of: operation, context).map(context.name).joined(separator: ", ")
         let detail =
-            "\(context.identity.name) has no memory left for this client's \(share): try again after a pause, or raise node.memory"
+            awaited.isEmpty
+            ? "\(context.identity.name) has no memory left for this client's \(share): try again after a pause, or raise node.memory"
+            : "earlier \(share) wait for nodes that do not respond: \(awaited)"
         finish(operation, .failed(.overloaded, detail), &context)
+    }
+
+    /// The nodes for which a holder of the same share waits in vain. More memory would only let more operations wait for them.
+    private func nodesBlockingMemory(of refused: Operation, _ context: NodeContext) -> [NodeID] {
+        // Values are refused at the rate of requests, which a healthy cluster must not pay for with a search.
+        guard refused.isScan || !context.peers.suspects.isEmpty else { return [] }
+        for slot in operations.indices {
+            guard let holder = operations.operation(at: slot), holder.heldBytes > 0, holder.isScan == refused.isScan
+            else { continue }
+            let nodes = context.blockingReplicas(of: holder)
+            if !nodes.isEmpty { return nodes }
+        }
+        return []
     }
 }
 
 extension Operation {
+    fileprivate var isScan: Bool { if case .scan = goal { true } else { false } }
+
     /// The connection that its memory counts against; nil for the node's own work, which has bounds of its own.
     fileprivate var client: ChannelID? {
         switch requester {

@@ -206,6 +206,8 @@ final class Operation {
     var promisedNext: UInt64 = 0
     /// Who has a later cell than the one proposed.
     var passed: UInt64 = 0
+    /// The replicas that had not responded when the latest round timed out. It outlasts that round.
+    var overdue: UInt64 = 0
     var newest: AcceptedCell?
     /// Who holds `newest`.
     var holders: UInt64 = 0

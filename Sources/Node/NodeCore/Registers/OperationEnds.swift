@@ -10,11 +10,12 @@ extension RegisterCoordinator {
     mutating func refuseUnreachable(_ operation: Operation, _ context: inout NodeContext) {
         var silent: [String] = []
         var apart: [String] = []
+        let late = context.lateReplicas(of: operation)
         for (place, replica) in operation.replicas.enumerated() {
             let name = context.name(of: replica)
             if replica != context.identity.id, !context.peers.isConnected(replica) {
                 apart.append(name)
-            } else if operation.outstanding & 1 << place != 0 {
+            } else if late & 1 << place != 0 {
                 silent.append(name)
             }
         }
@@ -26,12 +27,8 @@ extension RegisterCoordinator {
             return finish(operation, .failed(code, detail), &context)
         }
         context.counters[.noQuorum] += 1
-        finish(
-            operation,
-            .failed(
-                .noQuorum,
-                "too few of \(operation.replicas.count) replicas answered; \(causes.joined(separator: "; "))"
-            ), &context)
+        let parts = ["too few of \(operation.replicas.count) replicas answered"] + causes
+        finish(operation, .failed(.noQuorum, parts.joined(separator: "; ")), &context)
     }
 
     mutating func finishUnknown(_ operation: Operation, _ why: String, _ context: inout NodeContext) {

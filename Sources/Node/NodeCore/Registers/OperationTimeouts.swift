@@ -31,6 +31,7 @@ extension RegisterCoordinator {
                 let patienceMs = limits.roundTimeoutMs << UInt64(min(operation.attempts, 2))
                 guard context.nowMs >= operation.roundStartedMs + patienceMs || context.isStuckOnSuspects(operation)
                 else { continue }
+                operation.overdue = operation.outstanding
                 operation.answered |= operation.asked
                 advance(operation, &context)
             default: break
@@ -85,6 +86,7 @@ extension RegisterCoordinator {
                 lateAnswered(operation, &context)
                 continue
             }
+            operation.overdue = 0
             switch operation.goal {
             case .fanOut:
                 finish(operation, .failed(.staleEpoch, "the ring has changed meanwhile"), &context)

@@ -1,0 +1,21 @@
+import Wire
+
+/// Which replicas an error may blame. An operation that gives up early has not waited for the healthy ones.
+extension NodeContext {
+    /// The bits of the replicas that have not responded, although they have had the time or gossip suspects them.
+    func lateReplicas(of operation: Operation) -> UInt64 {
+        let doubted = operation.overdue | operation.replicaSet.bits(peers.suspects.contains)
+        // It is queued, or pauses between two rounds.
+        guard operation.asked != 0 else { return doubted }
+        let hasWaited = nowMs >= operation.roundStartedMs + limits.operationTimeoutMs / 8
+        return hasWaited ? operation.outstanding : operation.outstanding & doubted
+    }
+
+    /// The late and the disconnected replicas, if the operation has no quorum without them. Otherwise it is empty.
+    func blockingReplicas(of operation: Operation) -> [NodeID] {
+        let set = operation.replicaSet
+        let missing = lateReplicas(of: operation) | set.bits { !peers.isConnected($0) }
+        guard !set.isQuorum(set.all & ~missing) else { return [] }
+        return set.nodes.indices.filter { missing & 1 << $0 != 0 }.map { set.nodes[$0] }
+    }
+}
