@@ -75,10 +75,12 @@ extension PartitionReplicas {
         follower.isLoading = false
         let id = partition.id
         guard case .read(let accepted) = result else {
+            if follower.leader.map(context.cannotLead) == true { follower.suspectsElection = true }
             follower.keepsTurnUntilMs = context.nowMs + limits.appendHeartbeatMs
             if case .failed(let code, let detail) = result { refuseWaiting(partition, code, detail, &context) }
             return
         }
+        let suspectedElection = exchange(&follower.suspectsElection, with: false)
         guard let cell = accepted?.cell, let configuration = PartitionConfiguration(in: cell) else {
             follower.isReplica = nil
             refuseWaiting(partition, .unknownTopic, "there is no partition \(label(id))", &context)
@@ -101,7 +103,15 @@ extension PartitionReplicas {
         }
         follower.takeover.recordReview(context)
         guard mayLead(partition, follower, configuration, context) else {
+            // The named primary may be resting as a follower of the former one, which has returned or is this node.
+            let hasFormerReturned =
+                suspectedElection
+                && follower.leader.map { $0 != configuration.primary && !context.cannotLead($0) } == true
+            if hasFormerReturned || follower.nominee == configuration.primary {
+                context.announceConfiguration(of: id, to: [configuration.primary])
+            }
             follower.leader = configuration.primary
+            follower.suspectsElection = context.cannotLead(configuration.primary)
             // Clients that ask show that the partition is needed. Without them, the replicas watch over it themselves.
             if !partition.waiting.isEmpty { callForPrimary(id, configuration, &context) }
             refuseWaiting(partition, .notPrimary, elsewhere(id, configuration, context), &context)
@@ -109,6 +119,7 @@ extension PartitionReplicas {
         }
         guard !context.isAwaitingMarks else {
             follower.nextLoadMs = 0
+            follower.suspectsElection = true
             return refuseWaiting(partition, .notReady, "\(context.identity.name) has just started", &context)
         }
         standForElection(partition, follower, configuration, version: cell.version, &context)
@@ -219,6 +230,7 @@ extension PartitionReplicas {
                 return lead(partition, configuration, version: .zero, &context)
             }
             // Also an unknown outcome: an election is only won by an answer. The configuration is read again.
+            follower.suspectsElection = true
             refuseWaiting(partition, code == .outcomeUnknown ? .notReady : code, detail, &context)
         default: break
         }
@@ -340,6 +352,7 @@ extension PartitionReplicas {
         var configuration = present
         configuration.primary = successor
         partition.follower?.hear(from: successor, nowMs: context.nowMs)
+        partition.follower?.nominee = successor
         partition.follower?.keepsTurnUntilMs = context.nowMs + limits.appendHeartbeatMs
         context.write(
             configuration, of: partition.id, over: version, for: .partition(partition.id, .nominate(successor)))

@@ -47,6 +47,7 @@ extension PartitionReplicas {
         if append.epoch > epoch || isNew {
             // Durable before anything is answered under it.
             partition.log?.facts.epoch = append.epoch
+            follower.suspectsElection = false
             if !Mutation.watermarkConfirmsLog.isOn { partition.epochStart = append.previousEnd }
             if !Mutation.epochNotDurable.isOn || isNew { saveFacts(of: partition, context) }
             if Mutation.truncatesByWatermark.isOn, let log = partition.log, log.facts.highWatermark < log.end {

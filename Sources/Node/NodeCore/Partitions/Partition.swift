@@ -132,6 +132,11 @@ final class Follower {
     var leaderlessSinceMs: UInt64?
     /// Whether the configuration is being read.
     var isLoading = false
+    /// Whether an election may have been stored that no append has shown: its own was cut short, or the primary was dead at the last
+    /// read. That primary may return unaware of it, so only a read or a higher epoch ends the suspicion.
+    var suspectsElection = false
+    /// The successor that this node has named, until any primary's append arrives.
+    var nominee: NodeID?
     /// Whether it will be read in the partition's next turn.
     var awaitsTurn = false
     /// A turn lasts until this time after a failed read, and after a nomination unless the successor is heard earlier.
@@ -158,6 +163,7 @@ final class Follower {
         leaderHeardMs = nowMs
         leaderlessSinceMs = nil
         doubtsSinceMs = nil
+        nominee = nil
         keepsTurnUntilMs = 0
     }
 }

@@ -212,7 +212,7 @@ struct PartitionReplicas {
     /// most likely waits for its turn.
     func loadDueMs(_ follower: Follower, _ context: NodeContext) -> UInt64 {
         guard let leader = follower.leader, leader != context.identity.id, !context.cannotLead(leader),
-            !needsLinkReview(follower, context)
+            !needsLinkReview(follower, context), !follower.suspectsElection
         else {
             return follower.nextLoadMs
         }
@@ -233,7 +233,13 @@ struct PartitionReplicas {
         }
     }
 
-    mutating func peerWentDown(_ node: NodeID) { catchUp.forget(node) }
+    mutating func peerWentDown(_ node: NodeID) {
+        catchUp.forget(node)
+        // The node may return without its leaderships. If it has kept them, it sends an append on the new connection.
+        for partition in partitions.all where partition.follower?.leader == node {
+            partition.follower?.idleSinceMs = nil
+        }
+    }
 
     /// Ends the wait for the followers on a node that has stopped. They leave their in-sync sets as after any other silence: by a
     /// change of the configuration, before which nothing is acknowledged without them.

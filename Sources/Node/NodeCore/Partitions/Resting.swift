@@ -28,7 +28,9 @@ extension PartitionReplicas {
 
     /// Whether the silence of a follower's primary is expected.
     func expectsSilence(_ follower: Follower, _ context: NodeContext) -> Bool {
-        guard let leader = follower.leader, let sinceMs = follower.idleSinceMs else { return false }
+        guard let leader = follower.leader, let sinceMs = follower.idleSinceMs, !follower.suspectsElection else {
+            return false
+        }
         let hasSettled =
             follower.leaderHeardMs - sinceMs >= limits.restAfterMs / 2 || context.peers.has(.fourthRelease, at: leader)
         return hasSettled && context.peers.isAvailable(leader) && !needsLinkReview(follower, context)
