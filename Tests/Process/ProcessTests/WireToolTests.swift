@@ -79,6 +79,37 @@ extension ProcessTests {
             }
         }
 
+        @Test func `a tap of all nodes shows each frame once, and outlasts all but the last node`() async throws {
+            try await TestCluster.with { cluster, client in
+                try await cluster.waitUntilReady(client)
+                let tap = try start(cluster, "wire tap --type accept -o jsonl")
+                func frames(about prefix: String) -> [(route: String, key: String)] {
+                    tap.log.split(separator: "\n").compactMap { try? JSON(Array($0.utf8)) }
+                        .map { ("\($0["from"].text ?? "")>\($0["to"].text ?? "")", $0["about"].text ?? "") }
+                        .filter { $0.key.hasPrefix(prefix) }
+                }
+                var puts = 0
+                func write(_ prefix: String, untilRoutes count: Int) async throws {
+                    try await eventually("frames have passed on \(count) routes", [tap]) {
+                        puts += 1
+                        _ = try? await client.put(Key("\(prefix)\(puts)"), [1])
+                        return Set(frames(about: prefix).map(\.route)).count == count
+                    }
+                }
+                try await write("all/", untilRoutes: 6)
+                try await cluster[2].killNow()
+                try await eventually("n3 is left out", [tap]) { tap.log.contains("note: n3 is left out") }
+                try await write("two/", untilRoutes: 2)
+                let shown = frames(about: "all/").map { "\($0.route) \($0.key)" }
+                #expect(Set(shown).count == shown.count, "\(shown)")
+
+                let late = try start(cluster, "wire tap --count 5")
+                #expect(try await late.waitForExit() == .code(0) && late.log.contains("n3 is left out"), "\(late.log)")
+                for index in 0..<2 { try await cluster[index].killNow() }
+                #expect(try await tap.waitForExit() == .code(1))
+            }
+        }
+
         @Test func `a capture can be read, also when it is cut, and replayed`() async throws {
             try await TestCluster.with { cluster, client in
                 try await cluster.waitUntilReady(client)
