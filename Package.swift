@@ -231,7 +231,10 @@ let package = Package(
             name: "CYAML", path: "Sources/Stormo/CYAML", pkgConfig: "yaml-0.1", providers: [.apt(["libyaml-dev"])]),
         library(
             "CommandKit", "Stormo/CommandKit",
-            ["Settings", "JSON", "Wire", "ClusterAccess", "WireTransport", "StormoClient", "CYAML", arguments, logging]),
+            [
+                "Settings", "JSON", "Wire", "ClusterAccess", "WireTransport", "StormoClient", "CYAML", arguments,
+                logging, deque,
+            ]),
 
         // Agents: the applications. Each has its rules, its agents, and what it adds to gateways and settings.
         library(

@@ -76,6 +76,7 @@ struct StormoCommand: AsyncParsableCommand {
         do {
             let command = try parseAsRoot()
             running = type(of: command)
+            if command is any ServiceCommand { ServiceLog.begin() }
             if CommandLine.arguments.dropFirst().first == "bench" { ProgramVersion.warning.map(Console.warning) }
             if var asynchronous = command as? any AsyncParsableCommand {
                 try await asynchronous.run()
@@ -111,8 +112,10 @@ struct StormoCommand: AsyncParsableCommand {
     /// Ends the process. A command whose output has not arrived has failed, whatever it knows of it.
     private static func end(_ code: Int32) -> Never {
         var code = code
-        do throws(FileError) { try Console.output.finish() } catch {
+        // A service's writer that is still blocked holds the lock of the output.
+        do throws(FileError) { if ServiceLog.flush() { try Console.output.finish() } } catch {
             Console.error("stormo: \(error)")
+            ServiceLog.flush()
             if code == 0 { code = CommandExit.failure }
         }
         fflush(nil)

@@ -1,14 +1,19 @@
 import Glibc
+import Synchronization
 package import Wire
 
 /// What the kernel knows of this process.
 package enum ProcessStatistics {
     private static let startedMs = SystemClock.monotonicMs
+    private static let droppedLogLines = Atomic(0)
 
     /// Remembers that the process has started.
     package static func begin() { _ = startedMs }
 
-    /// CPU time, memory, open files and uptime. What cannot be read is left out.
+    /// Counts lines that will never reach the log.
+    package static func countDroppedLogLines(_ count: Int) { droppedLogLines.add(count, ordering: .relaxed) }
+
+    /// CPU time, memory, open files, uptime and dropped log lines. What cannot be read is left out.
     package static var items: [NodeStatistics.Item] {
         var items: [NodeStatistics.Item] = []
         var usage = rusage()
@@ -22,6 +27,7 @@ package enum ProcessStatistics {
         }
         if let count = openFiles { items.append(Statistic.processOpenFiles.item(count)) }
         items.append(Statistic.processUptimeMs.item(SystemClock.monotonicMs - startedMs))
+        items.append(Statistic.logLinesDropped.item(droppedLogLines.load(ordering: .relaxed)))
         return items
     }
 

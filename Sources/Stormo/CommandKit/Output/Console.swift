@@ -31,7 +31,12 @@ package enum Console {
 
     /// Writes bytes to standard error. A failure is ignored, because there is no other place to report it.
     package static func errorBytes(_ bytes: [UInt8]) {
-        try? Descriptor.writeAll(errorIsTerminal ? TerminalText.escaped(bytes) : bytes, to: STDERR_FILENO)
+        write(errorIsTerminal ? TerminalText.escaped(bytes) : bytes, to: STDERR_FILENO)
+    }
+
+    /// Writes bytes as they are, or queues them in a service, and ignores a failure.
+    static func write(_ bytes: [UInt8], to descriptor: Int32) {
+        if !ServiceLog.append(bytes, to: descriptor) { try? Descriptor.writeAll(bytes, to: descriptor) }
     }
 
     /// Whether the process belongs to a terminal, whose end it notices.

@@ -97,5 +97,5 @@ package struct LiveLine: Sendable {
     /// Back to the line's start, and erase it.
     private static let erasure = "\r\u{1B}[2K"
 
-    private func write(_ text: String) { try? Descriptor.writeAll(Array(text.utf8), to: descriptor) }
+    private func write(_ text: String) { Console.write(Array(text.utf8), to: descriptor) }
 }

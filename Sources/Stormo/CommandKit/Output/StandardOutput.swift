@@ -22,14 +22,17 @@ package final class StandardOutput: Sendable {
 
     /// Writes all bytes, escaped by ``TerminalText`` on a terminal and unchanged elsewhere. Returns false when they have not
     /// arrived: a command that only prints can stop then.
-    package func write(_ bytes: [UInt8]) -> Bool { writeUnescaped(isTerminal ? TerminalText.escaped(bytes) : bytes) }
+    package func write(_ bytes: [UInt8]) -> Bool {
+        let bytes = isTerminal ? TerminalText.escaped(bytes) : bytes
+        return ServiceLog.append(bytes, to: descriptor) || writeUnescaped(bytes)
+    }
 
     /// Erases the terminal and writes `bytes` from its top left corner, in one write so that the screen does not flicker.
     package func replaceScreen(with bytes: [UInt8]) -> Bool {
         writeUnescaped("\u{1B}[H\u{1B}[2J".utf8 + TerminalText.escaped(bytes))
     }
 
-    private func writeUnescaped(_ bytes: [UInt8]) -> Bool {
+    func writeUnescaped(_ bytes: [UInt8]) -> Bool {
         failure.withLock { failure in
             do throws(SystemError) {
                 try Descriptor.writeAll(bytes, to: descriptor)

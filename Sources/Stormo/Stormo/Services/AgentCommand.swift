@@ -17,7 +17,7 @@ enum AgentScope<Kind: Agent>: SettingScope {
 }
 
 /// `stormo agent NAME`.
-struct RunAgent<Kind: Agent>: AsyncParsableCommand {
+struct RunAgent<Kind: Agent>: AsyncParsableCommand, ServiceCommand {
     static var configuration: CommandConfiguration {
         CommandConfiguration(commandName: Kind.name, abstract: Kind.summary)
     }

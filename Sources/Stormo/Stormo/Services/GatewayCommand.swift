@@ -9,7 +9,7 @@ import Wire
 import WireTransport
 
 /// `stormo gateway`: the cluster as HTTP.
-struct GatewayCommand: AsyncParsableCommand {
+struct GatewayCommand: AsyncParsableCommand, ServiceCommand {
     enum Scope: SettingScope {
         static let definitions =
             CommonSettings.process + GatewaySettings.all + Applications.all.flatMap { $0.gatewaySettings }

@@ -19,7 +19,7 @@ struct NodeCommand: AsyncParsableCommand {
             "'stormo node --name n1 …' is short for 'stormo node run --name n1 …', whose --help lists all settings.",
         subcommands: [Run.self, NodeDrainCommand.self, NodeCompactCommand.self], defaultSubcommand: Run.self)
 
-    struct Run: AsyncParsableCommand {
+    struct Run: AsyncParsableCommand, ServiceCommand {
         static let configuration = CommandConfiguration(
             commandName: "run", abstract: "Run one node of a cluster.",
             discussion: """

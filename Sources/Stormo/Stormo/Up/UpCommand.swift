@@ -16,7 +16,7 @@ import WireTransport
 #endif
 
 /// `stormo up`: a whole cluster on this machine.
-struct UpCommand: AsyncParsableCommand {
+struct UpCommand: AsyncParsableCommand, ServiceCommand {
     /// The settings of `up`, and those of its children that everybody wants at hand.
     enum Scope: SettingScope {
         static let definitions =

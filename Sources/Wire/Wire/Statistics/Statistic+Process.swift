@@ -10,10 +10,14 @@ extension Statistic {
         "credentials_unusable",
         "Whether the secrets or certificates on disk cannot be used: 1 when a restart would fail.")
     package static let processUptimeMs = Statistic("process_uptime_ms", "Time since the process started.")
+    package static let logLinesDropped = Statistic(
+        "log_lines_dropped_total", "Lines that the process has dropped because its log did not take them.")
     /// The same number in a gateway or an agent, which may have several certificates.
     static let firstCertificateValidMs = Statistic(
         certificateValidMs.name, "Time until the first certificate of the process expires.")
 
     /// Without the certificate, whose help depends on the kind of process.
-    static let ofProcess = [processCpuUs, processResidentBytes, processOpenFiles, credentialsUnusable, processUptimeMs]
+    static let ofProcess = [
+        processCpuUs, processResidentBytes, processOpenFiles, credentialsUnusable, processUptimeMs, logLinesDropped,
+    ]
 }
