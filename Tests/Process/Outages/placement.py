@@ -34,6 +34,10 @@ class Ring:
             (skipped if zones[owner] in used and used != set(zones.values()) else taken).append(owner)
         return frozenset(self.names[node] for node in (taken + skipped)[:REPLICAS])
 
+    @property
+    def replica_sets(self):
+        return set(self._sets)
+
     def replicas(self, key):
         return self._sets[bisect.bisect_left(self._tokens, wire.xxh64(key.encode())) % len(self._tokens)]
 
@@ -52,6 +56,8 @@ class Partition:
     in_sync: frozenset
     # A record with this key goes to the partition.
     record_key: str
+    # None during an election.
+    primary: str | None
 
     def __str__(self):
         return f"{self.topic}/{self.index}"
@@ -90,7 +96,10 @@ class Placement:
             return next(key for key in map(str, itertools.count()) if wire.xxh64(key.encode()) % len(topic["partitions"]) == index)
 
         return [
-            Partition(topic["name"], topic["id"], index, names(partition["replicas"]), names(partition["in_sync"]), record_key(index))
+            Partition(
+                topic["name"], topic["id"], index, names(partition["replicas"]), names(partition["in_sync"]), record_key(index),
+                self.ring.names.get(partition["primary"]),
+            )
             for index, partition in enumerate(topic["partitions"])
         ]
 

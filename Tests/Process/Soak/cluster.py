@@ -204,6 +204,11 @@ class Cluster:
         directions = [direction for link in links for direction in itertools.permutations(self.servers[name].address for name in link)]
         return self._filtering(" ".join(f"ip saddr {source} ip daddr {target} drop;" for source, target in directions))
 
+    def closed_port(self, name, sources=()):
+        """Drops the packets to a server's port from these servers, or from everywhere. Its own connections go on."""
+        origin = f"ip saddr {{ {', '.join(self.servers[source].address for source in sources)} }} " if sources else ""
+        return self._filtering(f"{origin}ip daddr {self.servers[name].address} tcp dport 7400 drop;")
+
     def losing_packets(self, percent):
         addresses = ", ".join(server.address for server in self.servers.values())
         return self._filtering(f"ip saddr {{ {addresses} }} ip daddr {{ {addresses} }} numgen random mod 100 < {percent} drop;")
