@@ -20,7 +20,7 @@ SOAK_FAULTS = "kill kill-gateway kill-most kill-workers sick-topic pause cut ful
 TIERS = {
     "slow": (
         "BigHostInstallationTests", "InstallationTests", "InventoryTests", "SwiftPackageTests", "SiteLoss", "CeleryOracle/stormo/",
-        "RetrySweep/whole", "WorkerModel/whole", "Soak/zones", "Outages/whole",
+        "RetrySweep/whole", "WorkerModel/whole", "Soak/zones", "Outages/whole", "Views/whole",
         *(f"ReleasedClients/{release}/" for release in RELEASES[:-1]),
     ),
     "upgrade": ("Upgrade",),
@@ -30,8 +30,8 @@ TIERS = {
 # These fail for lack of CPU time beside other suites. Outages assert a short pause, or that no follower falls behind. A part of the
 # sweep keeps two cores busy by itself, and its own reads must succeed. Compressing the Debian package takes both cores too.
 # The dashboards are drawn in software, while the simulators run at sixty times their speed.
-# Ten thousand watches must resume within ten seconds.
-ALONE = ("Outages/", "Streams/watches", "RetrySweep/whole", "PackageTests", "DashboardTests")
+# Ten thousand watches must resume within ten seconds. Views rightly blame a node that gets no CPU time.
+ALONE = ("Outages/", "Views/", "Streams/watches", "RetrySweep/whole", "PackageTests", "DashboardTests")
 
 
 def tier_of(name):
@@ -74,6 +74,7 @@ def script_suites(program, earlier_program):
 
     upgrade_obstacle = None if earlier_program else "an earlier version is needed"
     outages = "two-of-ten-killed or half-connected"
+    views = "test_comparison or one-of-three-killed or all-disks-full or gateway-cut-off or two-replicas-killed"
     both = "test_browser or test_examples or test_scenarios or test_workers"
     separate = "test_worker_model or test_sharing or test_named_ids or test_interruptions or test_sweep"
     proxies = "test_proxies or test_live_page"
@@ -117,6 +118,10 @@ def script_suites(program, earlier_program):
         isolated("Outages/sample", "Outages", "-k", outages),
         isolated("Outages/whole/fixed", "Outages", "-k", f"test_fixed and not ({outages})"),
         *(isolated(f"Outages/whole/{seeds}", "Outages", "-k", "test_drawn", "--seeds", seeds) for seeds in ("1-6", "7-12", "13-18")),
+        isolated("Views/sample", "Views", "-k", views),
+        isolated("Views/whole/frozen", "Views", "-k", "test_fixed and frozen"),
+        isolated("Views/whole/fixed", "Views", "-k", f"test_fixed and not (frozen or {views})"),
+        *(isolated(f"Views/whole/{seed}-{seed + 4}", "Views", "-k", "test_drawn", "--seeds", f"{seed}-{seed + 4}") for seed in range(1, 41, 5)),
         soak("Soak/faults", "--seconds", "120", "--faults", *SOAK_FAULTS.split()),
         soak("Soak/recoveries", "--seconds", "40", "--faults", "boot-behind", "unclean-election"),
         soak("Soak/zones", "--shape", "zones", "--seconds", "160"),
