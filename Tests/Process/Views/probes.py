@@ -14,6 +14,7 @@ from scenarios import QUEUE
 PAUSE_SECONDS = 1.5
 # Longer than the gateway's own timeout, whose error says more.
 REQUEST_SECONDS_MAX = 15
+RECEIVES_MAX = 8
 
 
 def http_client(timeout=REQUEST_SECONDS_MAX):
@@ -42,6 +43,20 @@ def requests(placement):
         yield Request("publish", *data), ("POST", path, {"records": [{"key": partition.record_key, "value": 1}]})
     yield Request("receive", QUEUE, registers=tuple(placement.of_queue(QUEUE))), ("POST", f"/queues/{QUEUE}/receive", {"max": 100})
     yield Request("list", "probe/"), ("GET", "/kv?prefix=probe/&limit=1000", None)
+
+
+async def error_of(http, method, url, body):
+    """Returns None for a success. A receive is repeated until the queue is empty, because only then does it report a failing partition."""
+    for _ in range(RECEIVES_MAX):
+        try:
+            response = await http.request(method, url, json=body)
+        except httpx.TransportError as error:
+            return repr(error)
+        if not response.is_success and '"key_not_found"' not in response.text:
+            return f"{response.status_code} {response.text}"
+        if not response.json().get("messages"):
+            break
+    return None
 
 
 @dataclass(frozen=True)
@@ -77,11 +92,7 @@ class Probes:
             for turn in itertools.count(number):
                 began = time.monotonic()
                 if self.urls:
-                    try:
-                        response = await http.request(method, self.urls[turn % len(self.urls)] + path, json=body)
-                        error = None if response.is_success or '"key_not_found"' in response.text else f"{response.status_code} {response.text}"
-                    except httpx.TransportError as failure:
-                        error = repr(failure)
+                    error = await error_of(http, method, self.urls[turn % len(self.urls)] + path, body)
                     self._attempts[request].append(Attempt(began, error))
                 await asyncio.sleep(began + PAUSE_SECONDS - time.monotonic())
 
@@ -91,7 +102,7 @@ class Probes:
 
     async def await_attempts(self, since):
         """Waits until each request has ended an attempt that began after `since`. Returns the position of its last attempt."""
-        async with asyncio.timeout(4 * REQUEST_SECONDS_MAX):
+        async with asyncio.timeout(2 * RECEIVES_MAX * REQUEST_SECONDS_MAX):
             while self.urls and not all(attempts and attempts[-1].began >= since for attempts in self._attempts.values()):
                 await asyncio.sleep(0.1)
         return {request: len(attempts) - bool(self.urls) for request, attempts in self._attempts.items()}
