@@ -210,7 +210,6 @@ def check_drains(truth, views):
 def check_topics(truth, views):
     failing = {request.subject for request in truth.failing(*PARTITION_REQUESTS)}
     usable = {request.subject for request in usable_partitions(truth)}
-    replicas = {request.subject: request.replicas for request in truth.attempts if request.kind == "publish"}
     for topic, output in views.topics.items():
         view = f"topic describe {topic}"
         # An error comforts nobody.
@@ -229,7 +228,8 @@ def check_topics(truth, views):
         down = {name: set(partition.get("down", ())) for name, partition in partitions.items()}
         if blamed := set().union(*down.values()) & truth.healthy:
             yield Finding(BLAME, view, f"{listed(blamed)} are down")
-        hidden = {name: truth.disabled & replicas[name] - down[name] for name in partitions if states[name] != "unknown"}
+        # A partition whose register is lost lists no replicas.
+        hidden = {name: truth.disabled & set(partitions[name]["replicas"]) - down[name] for name in partitions if states[name] != "unknown"}
         if nodes := set().union(*hidden.values()):
             yield Finding(COMFORT, view, f"{listed(nodes)} are not down in {listed(name for name in hidden if hidden[name])}")
     yield from check_printed_topic(failing, views.printed_topic)
@@ -253,7 +253,8 @@ def metric_problems(metrics):
 
 
 def check_gateways(truth, views):
-    for name in truth.listening_gateways:
+    restarted = [name for name in sorted(truth.having(Kind.RESTARTED_GATEWAY)) if views.gateways[name].metrics.code]
+    for name in truth.listening_gateways + restarted:
         gateway = views.gateways[name]
         is_connected = name in truth.connected_gateways
         codes, expected = [output.code for output in gateway.ready], 200 if is_connected else 503

@@ -27,7 +27,7 @@ class Kind(enum.StrEnum):
     WRONG_CLOCK = "wrong clock"
     DEAD_GATEWAY = "dead gateway"
     CUT_OFF_GATEWAY = "cut-off gateway"
-    # It runs, but does not listen before it has reached a node.
+    # It has never reached a node, and need not listen.
     RESTARTED_GATEWAY = "restarted gateway"
 
 
