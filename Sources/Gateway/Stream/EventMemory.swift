@@ -22,6 +22,7 @@ final class EventMemory: Sendable {
     private let texts = Mutex<[TextID: HeldText]>([:])
     /// How many streams of each client find no room. Has no entry for none.
     private let waiting = Mutex<[String: Int]>([:])
+    private let lastSender = Mutex<ObjectIdentifier?>(nil)
 
     init(sharing slots: ClientSlots) { self.slots = slots }
 
@@ -41,6 +42,11 @@ final class EventMemory: Sendable {
     func isWanted(from client: String) -> Bool {
         let (isByOwn, isByAny) = waiting.withLock { ($0[client] != nil, !$0.isEmpty) }
         return isByOwn || isByAny && !slots.hasRoomForShare
+    }
+
+    /// Records that a stream has made a large text, and returns whether another stream made the one before.
+    func recordText(of sink: StreamSink) -> Bool {
+        lastSender.withLock { exchange(&$0, with: ObjectIdentifier(sink)) } != ObjectIdentifier(sink)
     }
 
     /// Takes over a text and its slot. If another stream of the client holds the same text, both are freed at once.

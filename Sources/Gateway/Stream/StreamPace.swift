@@ -64,6 +64,8 @@ struct StreamPace {
             return try await write([StreamChunk(exchange(&text.bytes, with: []))], drain: drain)
         }
         release()
+        // The slot is held meanwhile, so the memory bounds how many texts a crowd makes before the loop serves its sockets again.
+        if feeds.memory.events.recordText(of: sink) { await sink.yieldLoop() }
         let (chunk, releaseText) = feeds.memory.events.hold(exchange(&text.bytes, with: []), in: slot, for: client)
         defer { releaseText() }
         // TLS makes a copy for each connection, so it gets one part at a time.

@@ -42,6 +42,8 @@ struct StreamChunk: Equatable, Sendable {
 final class StreamSink: Hashable, Sendable {
     /// How many connections an event loop writes to before it serves other requests again.
     private static let writesAtOnce = 1_024
+    /// A task that is due at once would run before the loop looks at its sockets.
+    private static let yieldTime = TimeAmount.microseconds(50)
     /// The place of `tcpi_bytes_acked` in Linux's `tcp_info`, in words of eight bytes. Glibc's structure ends before it.
     private static let acknowledgedIndex = 15
 
@@ -93,6 +95,9 @@ final class StreamSink: Hashable, Sendable {
     /// Returns when the socket has taken all that was written.
     func drain() async throws { try await writer.channel.writeAndFlush(ByteBuffer()).get() }
 
+    /// Returns after the event loop has looked at its sockets.
+    func yieldLoop() async { try? await loop.scheduleTask(in: Self.yieldTime) {}.futureResult.get() }
+
     /// The bytes of the connection that the client's host has taken. Only the event loop may ask.
     var acknowledgedBytes: UInt64 {
         var info = [UInt64](repeating: 0, count: Self.acknowledgedIndex + 1)
@@ -125,8 +130,7 @@ final class StreamSink: Hashable, Sendable {
         let blocked = writes.prefix(writesAtOnce).filter { !$0.sink.write($0.chunk) }.map(\.sink)
         let rest = writes.dropFirst(writesAtOnce)
         guard !rest.isEmpty else { return loop.makeSucceededFuture(blocked) }
-        // A task that is due at once would run before the loop looks at its sockets.
-        return loop.flatScheduleTask(in: .microseconds(50)) { write(rest, on: loop) }.futureResult.map { blocked + $0 }
+        return loop.flatScheduleTask(in: yieldTime) { write(rest, on: loop) }.futureResult.map { blocked + $0 }
     }
 
     /// Returns whether the socket has taken all bytes.

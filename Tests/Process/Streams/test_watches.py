@@ -227,7 +227,7 @@ def test_unread_watches_of_different_large_values_end_only_when_a_reader_needs_t
     gateway = kit.Gateway(cluster, "--memory", "256MiB")
     cluster.gateways.append(gateway)
     kit.eventually(gateway.is_ready)
-    idle, reading = [Stream(f"/watch?key=unread/{number}") for number in range(8)], Stream("/watch?key=read")
+    idle, reading = [Stream(f"/watch?key=unread/{number}") for number in range(16)], Stream("/watch?key=read")
 
     def dropped():
         metrics = httpx.get(f"{gateway.url}/metrics", trust_env=False).text
