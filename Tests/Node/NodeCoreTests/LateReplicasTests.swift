@@ -58,6 +58,22 @@ import Wire
         }
     }
 
+    @Test(
+        arguments: [MemberState.dead, .suspect],
+        [requests[0], .readRequest(ReadRequest(key: Key("k"), consistency: .quorum))])
+    func `a read gives up early only on connected replicas that are dead`(state: MemberState, request: Message) {
+        var lone = LoneNode()
+        for peer in LoneNode.peers {
+            let identity = PeerIdentity(role: .node, id: peer, name: "n\(peer.rawValue)", incarnation: 1, address: "")
+            lone.input(.member(MemberInfo(identity: identity, state: state)))
+        }
+        lone.request(1, request)
+        lone.run(forMs: 200)
+        #expect(lone.answer(of: 1) == nil, "a node that others call dead may still respond")
+        lone.run(forMs: 200)
+        #expect(names(in: lone.answer(of: 1)) == (state == .dead ? [2, 3] : []))
+    }
+
     @Test func `scans that hold the memory while they wait for frozen nodes are no reason to raise it`() {
         var limits = CoreLimits()
         limits.memory.scanBytesMax = 6 * limits.memory.pageBytes

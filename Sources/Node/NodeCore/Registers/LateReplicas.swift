@@ -7,8 +7,23 @@ extension NodeContext {
         let doubted = operation.overdue | operation.replicaSet.bits(peers.suspects.contains)
         // It is queued, or pauses between two rounds.
         guard operation.asked != 0 else { return doubted }
-        let hasWaited = nowMs >= operation.roundStartedMs + limits.operationTimeoutMs / 8
-        return hasWaited ? operation.outstanding : operation.outstanding & doubted
+        return hasWaited(operation) ? operation.outstanding : operation.outstanding & doubted
+    }
+
+    /// Whether a read has no quorum without replicas that are late and dead. A frozen node keeps its connections, and a topic's
+    /// description makes several reads within one deadline.
+    func readWaitsForDead(_ operation: Operation) -> Bool {
+        switch operation.phase {
+        case .reading, .scanning: guard operation.versions.isEmpty, hasWaited(operation) else { return false }
+        default: return false
+        }
+        let set = operation.replicaSet
+        let dead = operation.outstanding & set.bits(isDead)
+        return dead != 0 && !set.isQuorum(set.all & ~dead & ~set.bits { !peers.isConnected($0) })
+    }
+
+    private func hasWaited(_ operation: Operation) -> Bool {
+        nowMs >= operation.roundStartedMs + limits.operationTimeoutMs / 8
     }
 
     /// The late and the disconnected replicas, if the operation has no quorum without them. Otherwise it is empty.

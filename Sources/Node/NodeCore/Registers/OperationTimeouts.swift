@@ -10,7 +10,7 @@ extension RegisterCoordinator {
         guard operations.count > 0 else { return }
         for slot in operations.indices {
             guard let operation = operations.operation(at: slot) else { continue }
-            if context.nowMs >= operation.deadlineMs {
+            if context.nowMs >= operation.deadlineMs || context.readWaitsForDead(operation) {
                 expire(operation, &context)
                 continue
             }

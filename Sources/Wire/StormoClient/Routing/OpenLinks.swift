@@ -49,6 +49,8 @@ struct OpenLinks {
             let replicas = ring.layout.replicas(of: key.token)
             if spanSites, let link = chooseByDistance(among: replicas, for: operation) { return link }
             if let link = first(of: replicas, operation, { $0.isGood }) { return link }
+            // Once half of the ring is dead, all nodes are doubted, and the frozen ones are still connected.
+            if let link = first(of: replicas, operation, \.isHeard) { return link }
             if let link = first(of: replicas, operation, { _ in true }) { return link }
             return next(operation) { _ in true }
         case .anyNode:
@@ -89,7 +91,7 @@ struct OpenLinks {
             let link = all[(turn &+ step) % all.count]
             guard let id = link.nodeID, !operation.hasTried(id), link.isInCluster, isSuitable(link) else { continue }
             if link.isGood { return link }
-            second = second ?? link
+            if second == nil || link.isHeard && second?.isHeard == false { second = link }
         }
         return second
     }

@@ -3,6 +3,12 @@ import Synchronization
 import Wire
 
 extension RouterEngine {
+    /// Explains why a silent node is given up. One that is doubted only for its own view of the others is not missed by them.
+    func silenceReport(for operation: Operation, at link: NodeLink, _ now: NIODeadline) -> String {
+        let isAlive = link.nodeID.flatMap { node in cluster.withLock { $0?.state(of: node) } } == .alive
+        return isAlive ? timeoutReport(for: operation, at: link, "in time", now) : link.silenceReport
+    }
+
     /// Explains a request without a response. Its node may only be waiting for others, and is then not named.
     ///
     /// - Parameter wait: completes "has not answered".

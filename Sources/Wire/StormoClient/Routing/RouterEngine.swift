@@ -450,8 +450,8 @@ final class RouterEngine: @unchecked Sendable {
         case .ping: refresher.probe(link, timeoutMs: configuration.refreshIntervalMs)
         case .askOthers: refresher.probeAnother(than: link)
         case .giveUp:
-            let detail = link.silenceReport
             for operation in link.requests.all where !operation.isDone && operation.search == nil {
+                let detail = silenceReport(for: operation, at: link, now)
                 if operation.isRepeatedByCaller {
                     counters.count(.silences)
                     operation.complete(.failure(operation.isOnce ? .outcomeUnknown(detail) : .unreachable(detail)))
