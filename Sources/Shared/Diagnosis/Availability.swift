@@ -102,10 +102,15 @@ package struct Availability: Sendable {
 
     // MARK: Partitions and queues
 
+    /// Whether a node takes no records from the members that gossip calls alive.
+    package func takesNoRecords(_ node: NodeID) -> Bool {
+        !nodes.meets(.append, node) || answers.reachedFromHere.contains(node)
+    }
+
     /// The replicas that do not work or are behind. A dead one may still be in the in-sync set, which never gets smaller than
     /// publishing needs.
     package func missing(of partition: PartitionInfo) -> [NodeID] {
-        partition.replicas.filter { !trailing.isCurrent($0, in: partition) || !nodes.meets(.append, $0) }
+        partition.replicas.filter { !trailing.isCurrent($0, in: partition) || takesNoRecords($0) }
     }
 
     /// The replicas beyond those that a publish needs; negative if it would be refused.

@@ -61,6 +61,19 @@ package struct ClusterAnswers: Sendable {
         }
         // Gossip has had the time to doubt the silent ones, unless the ring has changed meanwhile.
         if let later = client.cluster, later.ring?.epoch == known.ring?.epoch { cluster = later }
+        // A node that gets no gossip calls the others dead. The view that confirms most of what answers here is the best.
+        if heard.contains(where: { cluster.state(of: $0) == .dead }) {
+            let views = await client.fromNodes(heard) { client, node throws(ClientError) in
+                try await client.cluster(seenBy: node)
+            }
+            for (_, view) in views.sorted(by: { $0.key < $1.key }) where view.ring?.epoch == cluster.ring?.epoch {
+                if heard.count(where: { view.state(of: $0) == .dead })
+                    < heard.count(where: { cluster.state(of: $0) == .dead })
+                {
+                    cluster = view
+                }
+            }
+        }
         // A moment without an answer makes a member suspect. One that has answered meanwhile lives.
         for (index, member) in cluster.members.enumerated() where heard.contains(member.identity.id) {
             if member.state == .suspect { cluster.members[index].state = .alive }
@@ -72,7 +85,7 @@ package struct ClusterAnswers: Sendable {
             if cluster.state(of: node) == .alive {
                 peers[node] = report
             } else {
-                farSides[node] = Set(report.peers.filter(\.isHeard).map(\.node) + [node])
+                farSides[node] = Set(report.peers.filter { $0.failure == nil }.map(\.node) + [node])
             }
         }
     }

@@ -29,7 +29,9 @@ package struct NodeConditions: Sendable {
 
     init(_ answers: ClusterAnswers) {
         let members = answers.cluster.ringMembers.map(\.id)
-        let heard = Set(answers.peers.values.flatMap(\.peers).filter(\.isHeard).map(\.node))
+        // Nodes speak several times a second, so one that was silent for two seconds is not counted on.
+        let heard = Set(
+            answers.peers.values.flatMap(\.peers).filter { $0.failure == nil && $0.silentMs < 2_000 }.map(\.node))
         let alive = Set(members.filter { answers.cluster.state(of: $0) == .alive })
         for report in answers.statistics {
             let node = report.member.id
@@ -81,13 +83,11 @@ package struct NodeConditions: Sendable {
     /// Whether some nodes that are up do not reach each other.
     package var hasCuts: Bool { unreached.values.contains { !$0.isEmpty } }
 
-    /// How many of the nodes meet a need, and are reached by `coordinator`.
+    /// How many of the nodes meet a need, and are reached by `coordinator`. A follower also has to reach its primary.
     func count(_ nodes: [NodeID], meeting need: Need, from coordinator: NodeID) -> Int {
-        nodes.count { meets(need, $0) && unreached[coordinator]?.contains($0) != true }
+        nodes.count { node in
+            meets(need, node) && unreached[coordinator]?.contains(node) != true
+                && (need != .append || unreached[node]?.contains(coordinator) != true)
+        }
     }
-}
-
-extension PeerReport.Peer {
-    /// Nodes speak several times a second, so one that was silent for two seconds is not counted on.
-    var isHeard: Bool { failure == nil && silentMs < 2_000 }
 }

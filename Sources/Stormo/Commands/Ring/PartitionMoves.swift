@@ -73,8 +73,11 @@ enum PartitionMoves {
     }
 
     /// How many replicas on nodes that are up do not have all records yet.
-    static func behind(_ topics: [TopicInfo], in model: Availability) -> Int {
-        topics.flatMap(\.partitions).flatMap(model.missing).count { model.nodes[$0] != .down }
+    static func behind(_ topics: [TopicInfo], in answers: ClusterAnswers) -> Int {
+        let model = Availability(answers)
+        return topics.flatMap(\.partitions).flatMap(model.missing).count {
+            model.nodes[$0] != .down && !answers.reachedFromHere.contains($0)
+        }
     }
 
     /// The members that a change leaves, with their zones. Their tokens are not those of the ring.

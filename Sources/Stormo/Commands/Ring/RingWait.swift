@@ -51,7 +51,7 @@ struct RingWait: Sendable {
             {
                 let impairments = PartitionMoves.Impairments(in: answers.cluster, reports: answers.statistics)
                 let left = PartitionMoves.left(topics, in: ring.layout, despite: impairments).count
-                let behind = PartitionMoves.behind(topics, in: Availability(answers))
+                let behind = PartitionMoves.behind(topics, in: answers)
                 if left == 0, behind == 0 { return impairments.notes(in: ring.layout) }
                 display.show(left > 0 ? PartitionMoves.text(left) : "\(behind) copies of partitions catch up")
             }

@@ -76,7 +76,7 @@ struct TopicReport: Encodable, Sendable, Hashable {
                 firstOffset: partition.extent?.firstOffset, nextOffset: partition.extent?.highWatermark,
                 bytes: partition.extent?.bytes, state: model.map { Self.word(for: $0.state(of: partition, in: topic)) },
                 down: model.map { model in
-                    partition.replicas.filter { !model.nodes.meets(.append, $0) }.map { labels[$0] }
+                    partition.replicas.filter(model.takesNoRecords).map { labels[$0] }
                 })
         }
         records = topic.records

@@ -18,6 +18,14 @@ extension StormoClient {
         return about
     }
 
+    /// The ring and the members as one node sees them.
+    package func cluster(seenBy node: NodeID) async throws(ClientError) -> ClusterState {
+        guard case .clusterState(let state) = try await observe(.clusterRequest, at: node) else {
+            throw Router.unexpectedAnswer
+        }
+        return state
+    }
+
     /// A node's events behind a number.
     public func events(of node: NodeID, after number: UInt64 = 0) async throws(ClientError) -> [Events.Event] {
         guard case .events(let events) = try await observe(.eventsRequest(EventsRequest(after: number)), at: node)
