@@ -6,7 +6,7 @@ from cluster import GATEWAYS
 from scenarios import Kind
 
 KEY_REQUESTS, PARTITION_REQUESTS = ("get", "put"), ("read", "publish")
-# A node with one of these faults acknowledges no write.
+# A node with one of these faults acknowledges no other node's write.
 DISABLING = (Kind.KILLED, Kind.FROZEN, Kind.CLOSED_PORT, Kind.FULL_DISK, Kind.HUNG_DISK)
 
 
@@ -89,9 +89,11 @@ class Truth:
         """Returns the writes that have a majority now, and certainly fail if this node stops too."""
         cut = {frozenset(fault.culprits) for fault in self.faults if fault.kind == Kind.CUT_LINK}
         working = set(self.nodes) - self.disabled
+        # A node that only clients reach still coordinates keys, over its own connections.
+        one_way = self.having(Kind.CLOSED_PORT) & self.reachable
 
         def is_lost(request):
-            left = request.replicas - self.disabled - {node}
+            left = request.replicas & (working | one_way if request.kind == "put" else working) - {node}
             if len(left) != 2:
                 return len(left) == 1
             # A third node can coordinate the replicas of a key, but not those of a partition.
