@@ -52,9 +52,11 @@ async def error_of(http, method, url, body):
             response = await http.request(method, url, json=body)
         except httpx.TransportError as error:
             return repr(error)
-        if not response.is_success and '"key_not_found"' not in response.text:
-            return f"{response.status_code} {response.text}"
-        if not response.json().get("messages"):
+        document = response.json()
+        if not response.is_success and document["code"] != "key_not_found":
+            # The request's id is left out, because a part of it can look like a node's name.
+            return f"{response.status_code} {document['code']}: {document.get('detail')}"
+        if not document.get("messages"):
             break
     return None
 
