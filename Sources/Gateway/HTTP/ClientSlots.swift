@@ -10,7 +10,7 @@ package final class ClientSlots: Sendable {
     package struct Slot: Sendable {
         fileprivate let slots: ClientSlots
         fileprivate let client: String
-        fileprivate let count: Int
+        let count: Int
 
         /// Returns the slots to the gateway and to their client.
         package func release() { slots.release(count, of: client) }
@@ -67,8 +67,8 @@ package final class ClientSlots: Sendable {
         add(count, for: client, dividingBoundsBy: 2) == nil ? Slot(slots: self, client: client, count: count) : nil
     }
 
-    /// Whether a client that holds nothing could take its whole share.
-    var hasRoomForShare: Bool { state.withLock { $0.total + share(of: $0.capacity) <= $0.capacity } }
+    /// The most that one client may hold, and all together.
+    var bounds: (share: Int, capacity: Int) { state.withLock { (share(of: $0.capacity), $0.capacity) } }
 
     /// Cuts `count` to one client's share, so that a single large item is not refused for ever.
     func fitting(_ count: Int) -> Int { min(count, state.withLock { share(of: $0.capacity) }) }

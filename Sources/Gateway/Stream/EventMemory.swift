@@ -18,10 +18,16 @@ final class EventMemory: Sendable {
         var streams = 0
     }
 
+    private struct State {
+        var texts: [TextID: HeldText] = [:]
+        /// The slots of those texts, by client. Like `waiting`, it has no entry for none.
+        var held: [String: Int] = [:]
+        /// How many streams of each client find no room, and the most slots that one of them has asked for.
+        var waiting: [String: (streams: Int, countMax: Int)] = [:]
+    }
+
     private let slots: ClientSlots
-    private let texts = Mutex<[TextID: HeldText]>([:])
-    /// How many streams of each client find no room. Has no entry for none.
-    private let waiting = Mutex<[String: Int]>([:])
+    private let state = Mutex(State())
     private let lastSender = Mutex<ObjectIdentifier?>(nil)
 
     init(sharing slots: ClientSlots) { self.slots = slots }
@@ -33,15 +39,27 @@ final class EventMemory: Sendable {
 
     /// Waits for that room as long as it takes, because the client would only connect again.
     func reserve(bytes: Int, for client: String) async throws -> ClientSlots.Slot {
-        waiting.withLock { $0[client, default: 0] += 1 }
-        defer { waiting.withLock { $0[client] = $0[client].flatMap { $0 > 1 ? $0 - 1 : nil } } }
-        return try await slots.acquire(for: client, count: slots.fitting(GatewayMemory.copies * bytes), waitMs: nil)
+        let count = slots.fitting(GatewayMemory.copies * bytes)
+        state.withLock { state in
+            let others = state.waiting[client] ?? (0, 0)
+            state.waiting[client] = (others.streams + 1, max(others.countMax, count))
+        }
+        defer {
+            state.withLock {
+                $0.waiting[client] = $0.waiting[client].flatMap { $0.streams > 1 ? ($0.streams - 1, $0.countMax) : nil }
+            }
+        }
+        return try await slots.acquire(for: client, count: count, waitMs: nil)
     }
 
-    /// Whether a stream waits for memory that this client may be holding.
+    /// Whether a stream can get no room unless a held text, which may be this client's, is freed. Texts that are being made do not count.
     func isWanted(from client: String) -> Bool {
-        let (isByOwn, isByAny) = waiting.withLock { ($0[client] != nil, !$0.isEmpty) }
-        return isByOwn || isByAny && !slots.hasRoomForShare
+        let (share, capacity) = slots.bounds
+        return state.withLock { state in
+            if let own = state.waiting[client], state.held[client, default: 0] + own.countMax > share { return true }
+            return state.waiting.values.map(\.countMax).max().map { state.held.values.reduce($0, +) > capacity }
+                ?? false
+        }
     }
 
     /// Records that a stream has made a large text, and returns whether another stream made the one before.
@@ -55,9 +73,11 @@ final class EventMemory: Sendable {
         -> (chunk: StreamChunk, release: () -> Void)
     {
         let (id, own) = (TextID(client: client, hash: XXH64.hash(bytes)), StreamChunk(bytes))
-        let held = texts.withLock { texts in
-            texts[id, default: HeldText(chunk: own, slot: slot)].streams += 1
-            return texts[id].flatMap { $0.streams > 1 ? $0.chunk : nil }
+        let held = state.withLock { state -> StreamChunk? in
+            let earlier = state.texts[id]
+            state.texts[id, default: HeldText(chunk: own, slot: slot)].streams += 1
+            if earlier == nil { state.held[client, default: 0] += slot.count }
+            return earlier?.chunk
         }
         guard let held else { return (own, { self.release(id) }) }
         guard held == own else {
@@ -69,9 +89,11 @@ final class EventMemory: Sendable {
     }
 
     private func release(_ id: TextID) {
-        texts.withLock { texts in
-            texts[id]?.streams -= 1
-            return texts[id]?.streams == 0 ? texts.removeValue(forKey: id) : nil
+        state.withLock { state -> HeldText? in
+            state.texts[id]?.streams -= 1
+            guard state.texts[id]?.streams == 0, let text = state.texts.removeValue(forKey: id) else { return nil }
+            state.held[id.client] = state.held[id.client].flatMap { $0 > text.slot.count ? $0 - text.slot.count : nil }
+            return text
         }?.slot.release()
     }
 }

@@ -44,6 +44,9 @@ final class StreamSink: Hashable, Sendable {
     private static let writesAtOnce = 1_024
     /// A task that is due at once would run before the loop looks at its sockets.
     private static let yieldTime = TimeAmount.microseconds(50)
+    /// What the kernel holds of a stream beyond the client's window. By default it takes megabytes, and a thousand unread streams then
+    /// exhaust the host's memory for TCP, which stalls all its connections.
+    private static let unsentBytesMax: SocketOptionValue = 64 << 10
     /// The place of `tcpi_bytes_acked` in Linux's `tcp_info`, in words of eight bytes. Glibc's structure ends before it.
     private static let acknowledgedIndex = 15
 
@@ -59,7 +62,10 @@ final class StreamSink: Hashable, Sendable {
     /// The connection's socket while the channel has nothing to write and changes no bytes. Only the event loop uses it.
     private nonisolated(unsafe) var idleSocket: NIOBSDSocket.Handle?
 
-    init(_ writer: ResponseWriter) { (self.writer, loop) = (writer, writer.channel.eventLoop) }
+    init(_ writer: ResponseWriter) {
+        (self.writer, loop) = (writer, writer.channel.eventLoop)
+        _ = writer.channel.setOption(.tcpOption(.init(rawValue: TCP_NOTSENT_LOWAT)), value: Self.unsentBytesMax)
+    }
 
     static func == (left: StreamSink, right: StreamSink) -> Bool { left === right }
     func hash(into hasher: inout Hasher) { hasher.combine(ObjectIdentifier(self)) }
