@@ -41,7 +41,7 @@ package struct Availability: Sendable {
     package init(_ answers: ClusterAnswers) {
         (self.answers, nodes, trailing) = (answers, NodeConditions(answers), TrailingNodes(answers.statistics))
         for segment in answers.cluster.ring?.segments ?? [] {
-            shares[[segment.replicas, segment.next].compactMap { $0?.sorted() }, default: 0] += segment.range.share
+            shares[[segment.replicas, segment.next].compactMap(\.self), default: 0] += segment.range.share
         }
     }
 
@@ -87,15 +87,17 @@ package struct Availability: Sendable {
     /// Whether every key has a quorum for such requests.
     package func servesAllKeys(_ need: NodeConditions.Need) -> Bool { !shares.isEmpty && lostKeys(need).share == 0 }
 
-    func serves(_ key: Key, _ need: NodeConditions.Need) -> Bool {
+    /// - Parameter coordinator: nil for a client's request.
+    func serves(_ key: Key, _ need: NodeConditions.Need, from coordinator: NodeID? = nil) -> Bool {
         guard let ring = answers.cluster.ring else { return false }
-        return margin(of: [ring.replicas(of: key.token), ring.nextReplicas(of: key.token)].compactMap(\.self), need)
-            >= 0
+        let replicas = [ring.replicas(of: key.token), ring.nextReplicas(of: key.token)].compactMap(\.self)
+        return margin(of: replicas, need, from: coordinator) >= 0
     }
 
     /// The replicas beyond a quorum that the best coordinator finds; negative if it finds none.
     private func margin(of replicas: Replicas, _ need: NodeConditions.Need, from coordinator: NodeID? = nil) -> Int {
-        (coordinator.map { [$0] } ?? replicas.joined().filter { nodes[$0] != .down }).compactMap { coordinator in
+        if need != .read, coordinator == nil, nodes.stalledCoordinator(among: replicas[0]) != nil { return -1 }
+        return (coordinator.map { [$0] } ?? replicas.joined().filter { nodes[$0] != .down }).compactMap { coordinator in
             replicas.map { nodes.count($0, meeting: need, from: coordinator) - ($0.count / 2 + 1) }.min()
         }.max() ?? -1
     }
@@ -125,14 +127,16 @@ package struct Availability: Sendable {
     package func state(of partition: PartitionInfo, in topic: TopicInfo) -> PartitionState {
         // An election and a smaller in-sync set both need a write of the partition's register.
         let register = PartitionConfiguration.key(PartitionID(topic: topic.id, index: partition.index))
-        let canChange = serves(register, .coordinate)
+        let canChange = partition.inSync.contains { nodes[$0] != .down && serves(register, .coordinate, from: $0) }
         guard partition.extent != nil else {
             let (primary, isLate) = (nodes[partition.primary], answers.lateNodes.contains(partition.primary))
             if primary == .unknown || primary != .down && isLate { return .unknown }
-            return canChange && partition.inSync.contains { nodes[$0] != .down } ? .electing : .unavailable
+            return canChange ? .electing : .unavailable
         }
         let isBlocked = !canChange && partition.inSync.contains { !nodes.meets(.append, $0) }
-        if isBlocked || margin(of: partition, in: topic) < 0 { return .notWritable }
+        if isBlocked || nodes[partition.primary] == .hung || margin(of: partition, in: topic) < 0 {
+            return .notWritable
+        }
         return missing(of: partition).isEmpty ? .ok : .underReplicated
     }
 

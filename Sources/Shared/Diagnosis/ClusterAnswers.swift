@@ -22,7 +22,7 @@ package struct ClusterAnswers: Sendable {
     package var features: ClusterFeatures?
     /// All topics, or why they are not known.
     package var topics: Result<[TopicInfo], ClientError> = .success([])
-    /// What is known of the topics if `topics` has failed for lack of a quorum.
+    /// What is known of the topics if `topics` has failed.
     package var survivingTopics: SurvivingTopics?
     /// All work queues; nil when they are not known.
     package var queues: [QueueInfo]? = []
@@ -62,22 +62,19 @@ package struct ClusterAnswers: Sendable {
         // Gossip has had the time to doubt the silent ones, unless the ring has changed meanwhile.
         if let later = client.cluster, later.ring?.epoch == known.ring?.epoch { cluster = later }
         // A node that gets no gossip calls the others dead. The view that confirms most of what answers here is the best.
-        if heard.contains(where: { cluster.state(of: $0) == .dead }) {
+        func missed(by view: ClusterState) -> [NodeID] { heard.filter { view.state(of: $0) ?? .dead == .dead } }
+        if !missed(by: cluster).isEmpty {
             let views = await client.fromNodes(heard) { client, node throws(ClientError) in
                 try await client.cluster(seenBy: node)
             }
             for (_, view) in views.sorted(by: { $0.key < $1.key }) where view.ring?.epoch == cluster.ring?.epoch {
-                if heard.count(where: { view.state(of: $0) == .dead })
-                    < heard.count(where: { cluster.state(of: $0) == .dead })
-                {
-                    cluster = view
-                }
+                if missed(by: view).count < missed(by: cluster).count { cluster = view }
             }
         }
+        reachedFromHere = Set(missed(by: cluster))
         // A moment without an answer makes a member suspect. One that has answered meanwhile lives.
         for (index, member) in cluster.members.enumerated() where heard.contains(member.identity.id) {
             if member.state == .suspect { cluster.members[index].state = .alive }
-            if member.state == .dead { reachedFromHere.insert(member.identity.id) }
         }
         for (node, report) in await client.fromNodes(
             heard, { client, node throws(ClientError) in try await client.peers(of: node) })
@@ -105,7 +102,7 @@ package struct ClusterAnswers: Sendable {
         } else {
             (topics, queues, groups) = (.failure(.noQuorum("some keys have no quorum")), nil, nil)
         }
-        if case .failure(.noQuorum) = topics {
+        if case .failure = topics {
             survivingTopics = await SurvivingTopics(from: client, at: heard) { model.serves($0, .read) }
             queuePlaces = survivingTopics?.queues ?? []
         }

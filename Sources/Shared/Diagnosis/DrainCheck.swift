@@ -32,8 +32,7 @@ package struct DrainCheck {
         self.answers = answers
         labels = NodeLabels(answers.cluster.ringMembers)
         let now = Availability(answers)
-        let withdrawn = now.members(.works).filter { answers.statistic(.withdrawn, of: $0) > 0 }
-        model = now.without(stopping.union(withdrawn + now.members(.unknown) + answers.reachedFromHere))
+        model = now.without(stopping.union(now.nodes.withdrawn).union(now.members(.unknown) + answers.reachedFromHere))
     }
 
     /// What has to be waited for, or put right, before the node is stopped; empty when it can be.

@@ -25,6 +25,8 @@ package struct NodeConditions: Sendable {
     }
 
     private var conditions: [NodeID: Condition] = [:]
+    /// The nodes that send their clients to others.
+    private(set) var withdrawn: Set<NodeID> = []
     private var unreached: [NodeID: Set<NodeID>] = [:]
 
     init(_ answers: ClusterAnswers) {
@@ -38,6 +40,7 @@ package struct NodeConditions: Sendable {
             if case .success(let statistics) = report.statistics, alive.contains(node) || answers.farSides[node] != nil
             {
                 conditions[node] = Self.condition(by: statistics)
+                if statistics[.withdrawn] == 1 { withdrawn.insert(node) }
             } else if alive.contains(node), heard.contains(node) {
                 conditions[node] = .unknown
             }
@@ -77,6 +80,13 @@ package struct NodeConditions: Sendable {
         case .hung: need == .read
         case .recovering: need == .append
         case .down: false
+        }
+    }
+
+    /// The node to which clients send a key's writes, if those wait there for its disk. It withdraws only while all keys can do without it.
+    func stalledCoordinator(among replicas: [NodeID]) -> NodeID? {
+        replicas.first { self[$0] != .down && !withdrawn.contains($0) }.flatMap {
+            [.stalled, .hung].contains(self[$0]) ? $0 : nil
         }
     }
 

@@ -18,7 +18,7 @@ public struct ClientConfiguration: Sendable {
     public var name: String
     /// How long `StormoClient.connect` waits for the cluster, in milliseconds.
     public var connectTimeoutMs: UInt64 = 5_000
-    /// For a client that reports on the cluster: how long `StormoClient.connect` waits while no seed either answers or refuses, in
+    /// For a client that reports on the cluster: how long `StormoClient.connect` waits while no seed answers and one is silent, in
     /// milliseconds. Such a client also starts without the silent nodes, once one has answered.
     package var silentSeedsWaitMs: UInt64?
     /// How long an operation may take in all, in milliseconds, retries included. A put of 64 KiB or more may first wait three times as

@@ -34,7 +34,11 @@ import Wire
         now.topics[0].configuration.replicationFactor = UInt16(now.replicationFactor)
         for node in nodes.shuffled(using: &random).prefix(.random(in: 0...2, using: &random)) {
             let fault = ["dead", "storage_read_only", "disk_stalled"].shuffled(using: &random)[0]
-            if fault == "dead" { now.states[node] = .dead } else { now.statistics[node] = [fault: 1] }
+            if fault == "dead" {
+                now.states[node] = .dead
+            } else {
+                now.statistics[node] = [fault: 1, "withdrawn": fault == "disk_stalled" ? 1 : 0]
+            }
         }
         var isAnyFatal = severity(now) == .down
         for member in now.answers.cluster.ringMembers where now.states[member.id.rawValue] == .alive {
@@ -47,8 +51,11 @@ import Wire
     }
 
     @Test(arguments: [["disk_stalled": 1], ["sync_wait_ms": 2_500]] as [[String: UInt64]])
-    func `stalled disks take the writes down only if they are a majority`(statistics: [String: UInt64]) {
+    func `stalled disks take the writes down if they are a majority or have not withdrawn`(statistics: [String: UInt64])
+    {
         var scene = Scene(statistics: [1: statistics])
+        #expect(scene.report.problems.map(\.kind) == [.noQuorum, .slowDisk], "its clients wait for it")
+        scene.statistics[1]?["withdrawn"] = 1
         #expect(scene.report.problems.map(\.kind) == [.slowDisk])
         scene.statistics[2] = statistics
         #expect(scene.report.problems.first?.line == "100 % of all keys cannot be written: get n1 or n2 to work again")

@@ -88,7 +88,8 @@ extension PartitionReplicas {
         guard primary.isReady || Mutation.electedServesOldWatermark.isOn else {
             context.refuse(
                 channel, request, .notReady,
-                "\(context.identity.name) has just become primary and is still committing what it inherited")
+                "the new primary of partition \(label(partition.id)) waits for its followers to confirm what it inherited"
+            )
             return nil
         }
         return (partition, primary)

@@ -37,7 +37,8 @@ extension PartitionReplicas {
         guard primary.isReady else {
             return context.refuse(
                 channel, id, .notReady,
-                "\(context.identity.name) has just become primary and is still committing what it inherited")
+                "the new primary of partition \(label(partition.id)) waits for its followers to confirm what it inherited"
+            )
         }
         guard !primary.isHandingOver else {
             return context.refuse(

@@ -21,7 +21,11 @@ extension RouterEngine {
         let missing = ring.members.filter { view.state(of: $0.id) != .alive && open[$0.id]?.isHeard != true }
         // The client pings a node only while writes wait, so the node of a read may be silent and healthy.
         let mayLackQuorum = !operation.isOnce && missing.count > ring.layout.replicas - ring.layout.quorum
-        let recentMs = min(ClientLimits.respondingMs, operation.isOnce ? .max : operation.attemptMs / 2)
+        var recentMs = min(ClientLimits.respondingMs, operation.isOnce ? .max : operation.attemptMs / 2)
+        // A read that has reached its deadline has left the node silent for so long that each refresh has probed it.
+        if !operation.isOnce, now >= operation.deadline {
+            recentMs = max(recentMs, Int64(configuration.refreshIntervalMs * 5 / 4))
+        }
         guard mayLackQuorum || link.hasResponded(withinMs: recentMs, at: now) else { return silence }
         let names = missing.map(\.name).sorted().joined(separator: ", ")
         return "the cluster has not answered \(wait)" + (missing.isEmpty ? "" : "; not responding: \(names)")

@@ -137,8 +137,8 @@ final class RouterEngine: @unchecked Sendable {
     /// The nodes that answer at present, whatever the others think of them.
     var answering: Set<NodeID> { open.answering }
 
-    /// Whether no address has answered or refused yet.
-    var areSeedsSilent: Bool { links.allSatisfy(\.isNew) }
+    /// Whether no address has answered, and one has not refused either.
+    var areSeedsSilent: Bool { open.isEmpty && links.contains(where: \.isNew) }
 
     /// What every address says, for people.
     private var report: String {
