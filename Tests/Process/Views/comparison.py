@@ -264,7 +264,9 @@ def check_gateways(truth, views):
             yield Finding(SLOW, f"/ready of {name}", f"it took {seconds:.1f} s")
         silent = {path: output for path, output in (("/cluster", gateway.cluster), ("/metrics", gateway.metrics)) if output.code != 200}
         for path, output in silent.items():
-            yield Finding(WRONG, f"{path} of {name}", f"it answers {output.code} {output.text or output.error}")
+            # A gateway that has never reached a node knows no cluster to show.
+            if not (name in restarted and (path, output.code) == ("/cluster", 503)):
+                yield Finding(WRONG, f"{path} of {name}", f"it answers {output.code} {output.text or output.error}")
         if is_connected:
             yield from check_health(truth, f"/health of {name}", gateway.health)
         elif gateway.health.code != 503:
