@@ -12,8 +12,8 @@ from scenarios import PRINTED_TOPIC, Kind
 COMFORT, BLAME, MISSED, SLOW, WRONG = "false comfort", "false blame", "missed harm", "too slow", "wrong view"
 # The promises are 3 s and 50 ms. These bounds only tell them from a command's timeout of 5 s, and an operation's of 2 s.
 STATUS_SECONDS_MAX, READY_SECONDS_MAX = 4.8, 1.5
-# These name the node that has measured a delay, and a busy machine causes them too.
-SYMPTOMS = {"slow_requests", "in_sync_flapping", "node_paused"}
+# These name the nodes that suffer from a fault, or from a busy machine. Other problems name the cause.
+SYMPTOMS = {"cut_off", "slow_requests", "in_sync_flapping", "node_paused"}
 PARTITION_PROBLEMS = {"no_data", "no_primary", "not_writable"}
 UNUSABLE_STATES = {"not_writable", "unavailable"}
 
