@@ -67,7 +67,7 @@ struct FeedReader: StreamReader {
             let before = cursor.position
             var (text, neededBytes) = nextText(toward: target, bytesMax: pace.bytesMax)
             let cursor = cursor
-            try await pace.send(exchange(&text, with: StreamText()), keepAlive: cursor.keepAlive) { [feed, sink] in
+            try await pace.send(&text, keepAlive: cursor.keepAlive) { [feed, sink] in
                 try await feed.drain(sink)
             }
             try await pace.reserve(neededBytes)

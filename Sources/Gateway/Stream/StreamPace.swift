@@ -49,9 +49,10 @@ struct StreamPace {
     }
 
     /// Writes a text, or `keepAlive` in place of an empty one after a silence. Returns when the socket has taken it.
+    /// It takes the bytes out of `text`, so that the caller holds none while the client does not read.
     /// - Parameter drain: waits for the client instead of the sink's own `drain`.
     mutating func send(
-        _ text: consuming StreamText, keepAlive: @autoclosure () -> [UInt8] = ServerSentEvent.comment,
+        _ text: inout StreamText, keepAlive: @autoclosure () -> [UInt8] = ServerSentEvent.comment,
         drain: (() async throws -> Void)? = nil
     ) async throws {
         let nowMs = SystemClock.monotonicMs
@@ -66,17 +67,18 @@ struct StreamPace {
         release()
         // The slot is held meanwhile, so the memory bounds how many texts a crowd makes before the loop serves its sockets again.
         if feeds.memory.events.recordText(of: sink) { await sink.yieldLoop() }
+        let (head, tail) = text.removeAroundLongLine(bytesMax: bytesMax)
         let (chunk, releaseText) = feeds.memory.events.hold(exchange(&text.bytes, with: []), in: slot, for: client)
         defer { releaseText() }
         // TLS makes a copy for each connection, so it gets one part at a time.
-        let parts = sink.writer.isPlain ? [chunk] : chunk.parts(of: bytesMax, for: sink.writer.framing)
+        let parts = head + (sink.writer.isPlain ? [chunk] : chunk.parts(of: bytesMax, for: sink.writer.framing)) + tail
         let watchdog = scheduleDrop()
         defer { watchdog.cancel() }
         try await write(parts, drain: drain)
     }
 
     private func write(_ parts: [StreamChunk], drain: (() async throws -> Void)?) async throws {
-        // An ended stream takes no further part, and nothing may follow half a chunk.
+        // An ended stream takes no further part, and nothing may follow half an event.
         defer { if parts.count > 1, sink.isEnded { sink.writer.channel.close(promise: nil) } }
         try await sink.writer.access?.check()
         for part in parts where await !StreamSink.write([(sink, part)]).isEmpty {
@@ -94,5 +96,21 @@ struct StreamPace {
             let hasRead = earlier.withLock { exchange(&$0, with: acknowledged) } != acknowledged
             if !hasRead, feeds.memory.events.isWanted(from: client) { feeds.drop(sink) }
         }
+    }
+}
+
+extension StreamText {
+    /// Cuts the text down to its middle line, if the rest has at most `bytesMax`. Streams that get the same value then hold the same text,
+    /// although their ids differ.
+    /// - Returns: the chunks before and after that line, at most one each.
+    fileprivate mutating func removeAroundLongLine(bytesMax: Int) -> (head: [StreamChunk], tail: [StreamChunk]) {
+        let (newline, marginBytes) = (UInt8(ascii: "\n"), min(bytesMax, bytes.count) / 2)
+        let start = bytes.prefix(marginBytes).lastIndex(of: newline).map { $0 + 1 } ?? 0
+        let end = bytes.suffix(marginBytes).firstIndex(of: newline) ?? bytes.count
+        guard start < end, !bytes[start..<end].contains(newline) else { return ([], []) }
+        let (head, tail) = (Array(bytes[..<start]), Array(bytes[end...]))
+        bytes.removeLast(tail.count)
+        bytes.removeFirst(head.count)
+        return (head.isEmpty ? [] : [StreamChunk(head)], tail.isEmpty ? [] : [StreamChunk(tail)])
     }
 }

@@ -177,8 +177,9 @@ struct KeyReader: StreamReader {
         defer { pace.release() }
         while !pace.sink.isEnded {
             if found != nil {
-                let (text, neededBytes) = readFound()
-                try await pace.send(text)
+                var text = StreamText()
+                let neededBytes = readFound(into: &text)
+                try await pace.send(&text)
                 try await pace.reserve(neededBytes)
                 health.recordSuccess(nowMs: SystemClock.monotonicMs)
             } else if isStale {
@@ -199,16 +200,16 @@ struct KeyReader: StreamReader {
         return false
     }
 
-    private mutating func readFound() -> (StreamText, neededBytes: Int?) {
+    /// Returns the bytes that the event needs, if it has not fitted.
+    private mutating func readFound(into text: inout StreamText) -> Int? {
         let (cell, origin) = (found.take() ?? nil, feed.watches.origin)
-        var text = StreamText()
         var neededBytes = place.read(cell, of: key, for: view, origin: origin, into: &text, bytesMax: pace.bytesMax)
         if let bytes = neededBytes {
             pace.reserveIfSpare(bytes)
             neededBytes = place.read(cell, of: key, for: view, origin: origin, into: &text, bytesMax: pace.bytesMax)
         }
         isStale = neededBytes != nil
-        return (text, neededBytes)
+        return neededBytes
     }
 
     /// Returns false if the stream must end.

@@ -97,11 +97,11 @@ struct PrefixReader: StreamReader {
     mutating func catchUp() async throws -> Bool {
         defer { pace.release() }
         while !pace.sink.isEnded {
-            let step = answer == nil ? join() : readAnswer()
-            switch step {
+            var text = StreamText()
+            switch answer == nil ? join(&text) : readAnswer(into: &text) {
             case .joined: return true
-            case .send(let text, let neededBytes):
-                try await pace.send(text)
+            case .send(let neededBytes):
+                try await pace.send(&text)
                 try await pace.reserve(neededBytes)
                 health.recordSuccess(nowMs: SystemClock.monotonicMs)
             case .ask: guard try await ask() else { return false }
@@ -112,32 +112,30 @@ struct PrefixReader: StreamReader {
 
     private enum Step {
         case joined
-        case send(StreamText, neededBytes: Int?)
+        case send(neededBytes: Int?)
         case ask
     }
 
-    private mutating func join() -> Step {
+    private mutating func join(_ text: inout StreamText) -> Step {
         switch feed.streams.withAudience({ [view, place, sink = pace.sink] in $0.join(sink, view: view, at: place) }) {
         case .founded: feed.start()
         case .joined: break
         case .apart: return .ask
         case .behind(let events):
-            var text = StreamText()
             pace.reserveIfSpare(events.reduce(0) { $0 + $1.change.eventBytesMax })
             let neededBytes = place.read(events, for: view, into: &text, bytesMax: pace.bytesMax)
-            return .send(text, neededBytes: text.bytes.isEmpty ? neededBytes : nil)
+            return .send(neededBytes: text.bytes.isEmpty ? neededBytes : nil)
         }
         // The audience has the memory of keys now.
         place = place.forgetful
         return .joined
     }
 
-    private mutating func readAnswer() -> Step {
+    private mutating func readAnswer(into text: inout StreamText) -> Step {
         guard let answer = answer.take() else { return .ask }
-        var text = StreamText()
         pace.reserveIfSpare(answer.items.reduce(0) { $0 + WatchEvent.Change($1).eventBytesMax })
         let neededBytes = place.read(answer, for: view, into: &text, bytesMax: pace.bytesMax)
-        return .send(text, neededBytes: text.bytes.isEmpty ? neededBytes : nil)
+        return .send(neededBytes: text.bytes.isEmpty ? neededBytes : nil)
     }
 
     /// Returns false if the stream must end.
@@ -151,7 +149,8 @@ struct PrefixReader: StreamReader {
             }
             return true
         case .failure(let error):
-            try await pace.send(StreamText())
+            var nothing = StreamText()
+            try await pace.send(&nothing)
             return await feed.watches.outlasts(error, of: feed.name, &health, waitMs: 0)
         }
     }
