@@ -64,18 +64,18 @@ def name_wrong_arguments(error: Exception, function: Callable[..., object], args
         error.args = (message,)
 
 
+def _iterate(source: Source[T], operation: Callable[..., Source[T]], args: Sequence[object], kwargs: Mapping[str, object]) -> Source[T]:
+    try:
+        yield from source
+    except Exception as error:
+        name_wrong_arguments(error, operation, args, kwargs)
+        raise
+
+
 def start_source(operation: Callable[..., Source[T]], session: Session, args: Sequence[object], kwargs: Mapping[str, object]) -> Source[T]:
     """An operation may notice a wrong argument at once, or only when it is iterated."""
-
-    def iterate(source: Source[T]) -> Source[T]:
-        try:
-            yield from source
-        except Exception as error:
-            name_wrong_arguments(error, operation, args, kwargs)
-            raise
-
     try:
-        return iterate(operation(session, *args, **kwargs))
+        return _iterate(operation(session, *args, **kwargs), operation, args, kwargs)
     except Exception as error:
         name_wrong_arguments(error, operation, args, kwargs)
         raise

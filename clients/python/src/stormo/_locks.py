@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from functools import partial
 from typing import Any, Generic, TypeVar
 
-from ._documents import Document, present
+from ._documents import Document, encode_text, present
 from ._effects import Closing, Emit, Plan, Signal, Source, Wait
 from ._errors import ClientClosed, LockHeld, LockLost, StormoError, Unavailable
 from ._session import CLEANUP_MAX, PAUSE_MAX, POLL_MAX, Request, Safety, Session, Unsettled, log
@@ -74,7 +74,9 @@ class _Lease:
         return self._began_at + self._length / RENEWALS_PER_LEASE - self._now()
 
     def _request(self, action: str, timeout: float, **members: object) -> Plan[Document]:
-        body = {"name": self.lock.name, "token": self.lock.token, **members}
+        body: Document | bytes = {"name": self.lock.name, "token": self.lock.token, **members}
+        if not members:
+            body = b'{"name":%b,"token":%b}' % (encode_text(self.lock.name), encode_text(self.lock.token))
         return self._session.call(Request("POST", f"/lock/{action}", Safety.REPEATABLE, body, timeout=timeout))
 
     def confirm(self) -> Plan[bool]:
