@@ -92,14 +92,7 @@ package struct WatchStream: Sendable {
     package func response(to call: Call) async throws -> Response {
         let view = try view(for: call)
         let slot = try watches.streams.acquire(for: call)
-        // The first read runs in a task of its own, for the reason that ``OwnReader`` gives.
-        do {
-            return try await withThrowingTaskGroup(of: Response.self) { group in
-                group.addTask { try await response(to: call, view, slot: slot) }
-                guard let response = try await group.next() else { throw CancellationError() }
-                return response
-            }
-        } catch {
+        do { return try await response(to: call, view, slot: slot) } catch {
             slot.release()
             throw error
         }
