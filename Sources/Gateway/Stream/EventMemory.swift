@@ -1,6 +1,4 @@
 import Synchronization
-import Wire
-import WireTransport
 
 /// The memory for events that are larger than a part, and the streams that wait for some.
 ///
@@ -67,12 +65,12 @@ final class EventMemory: Sendable {
         lastSender.withLock { exchange(&$0, with: ObjectIdentifier(sink)) } != ObjectIdentifier(sink)
     }
 
-    /// Takes over a text and its slot. If another stream of the client holds the same text, both are freed at once.
+    /// Takes over a text and its slot. If another stream of the client holds the same text under the same hash, both are freed at once.
     /// - Returns: the bytes to write, and what the stream must call when they are written.
-    func hold(_ bytes: consuming [UInt8], in slot: ClientSlots.Slot, for client: String)
+    func hold(_ bytes: consuming [UInt8], hash: UInt64, in slot: ClientSlots.Slot, for client: String)
         -> (chunk: StreamChunk, release: () -> Void)
     {
-        let (id, own) = (TextID(client: client, hash: XXH64.hash(bytes)), StreamChunk(bytes))
+        let (id, own) = (TextID(client: client, hash: hash), StreamChunk(bytes))
         let held = state.withLock { state -> StreamChunk? in
             let earlier = state.texts[id]
             state.texts[id, default: HeldText(chunk: own, slot: slot)].streams += 1

@@ -1,5 +1,6 @@
 import NIOCore
 import Synchronization
+import Wire
 import WireTransport
 
 /// How much a stream outside its audience may send at a time, and the memory that it holds for that.
@@ -66,9 +67,13 @@ struct StreamPace {
         }
         release()
         // The slot is held meanwhile, so the memory bounds how many texts a crowd makes before the loop serves its sockets again.
-        if feeds.memory.events.recordText(of: sink) { await sink.yieldLoop() }
-        let (head, tail) = text.removeAroundLongLine(bytesMax: bytesMax)
-        let (chunk, releaseText) = feeds.memory.events.hold(exchange(&text.bytes, with: []), in: slot, for: client)
+        let isInCrowd = feeds.memory.events.recordText(of: sink)
+        if isInCrowd { await sink.yieldLoop() }
+        // A lone reader of a backlog would lose a fifth of its rate by preparing its texts for others.
+        let (head, tail) = isInCrowd ? text.removeAroundLongLine(bytesMax: bytesMax) : ([], [])
+        let hash = isInCrowd ? XXH64.hash(text.bytes) : UInt64(truncatingIfNeeded: sink.hashValue)
+        let (chunk, releaseText) = feeds.memory.events.hold(
+            exchange(&text.bytes, with: []), hash: hash, in: slot, for: client)
         defer { releaseText() }
         // TLS makes a copy for each connection, so it gets one part at a time.
         let parts = head + (sink.writer.isPlain ? [chunk] : chunk.parts(of: bytesMax, for: sink.writer.framing)) + tail
