@@ -24,7 +24,7 @@ struct TopicReport: Encodable, Sendable, Hashable {
         var bytes: UInt64?
         /// `ok`, `under_replicated`, `not_writable`, `unavailable` or `unknown`. Only `describe` has it, like `down`.
         var state: String?
-        /// The replicas whose nodes take no records, whether or not they are in the in-sync set.
+        /// The replicas whose nodes take no records or have stalled disks, whether or not they are in the in-sync set.
         var down: [String]?
 
         func text(of nodes: [String]) -> String {
@@ -76,7 +76,9 @@ struct TopicReport: Encodable, Sendable, Hashable {
                 firstOffset: partition.extent?.firstOffset, nextOffset: partition.extent?.highWatermark,
                 bytes: partition.extent?.bytes, state: model.map { Self.word(for: $0.state(of: partition, in: topic)) },
                 down: model.map { model in
-                    partition.replicas.filter(model.takesNoRecords).map { labels[$0] }
+                    partition.replicas.filter { model.takesNoRecords($0) || model.nodes[$0] == .stalled }.map {
+                        labels[$0]
+                    }
                 })
         }
         records = topic.records
