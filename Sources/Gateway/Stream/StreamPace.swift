@@ -95,7 +95,7 @@ struct StreamPace {
     private func scheduleDrop() -> RepeatedTask {
         let earlier = Mutex<UInt64?>(nil)
         let period = TimeAmount.milliseconds(Int64(feeds.limits.streamStallMs))
-        return sink.writer.channel.eventLoop.scheduleRepeatedTask(initialDelay: .zero, delay: period) {
+        return sink.writer.channel.eventLoop.scheduleRepeatedTask(initialDelay: .milliseconds(100), delay: period) {
             [sink, client, feeds] _ in
             let acknowledged = sink.acknowledgedBytes
             let hasRead = earlier.withLock { exchange(&$0, with: acknowledged) } != acknowledged
