@@ -172,5 +172,5 @@ export function showQueues(queues) {
 export function showEvents(events) {
     byId("event-rows").replaceChildren(...(events.length > 0 ? events.map((event) => el(
         "li", { data: { level: event.level } }, timeElement(event.time), el("span", { class: "node" }, event.nodes.length > 2 ? `${event.nodes.length} nodes` : event.nodes.join(", ")), el("span", {}, event.text)))
-        : [el("li", {}, el("span", { class: "muted" }, "Nothing has happened yet."))]));
+        : [el("li", {}, el("span", { class: "muted" }, "No node has reported an event."))]));
 }

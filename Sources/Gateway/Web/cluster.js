@@ -105,7 +105,9 @@ function showFindings() {
 
 /** What is read from the other end of the room. */
 function showNumbers() {
-    const alive = overview?.nodes.filter((node) => node.state === "alive").length;
+    const states = overview?.nodes.map((node) => node.state) ?? [];
+    const isUnknown = states.length > 0 && states.every((state) => state === "unknown");
+    const alive = isUnknown ? "?" : states.filter((state) => state === "alive").length;
     const all = kinds.flatMap((kind) => kind.of);
     const [time, unit] = latest ? milliseconds(slowest(latest, all)).split(" ") : [nothing, ""];
     const items = [
