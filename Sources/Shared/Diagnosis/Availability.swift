@@ -26,7 +26,7 @@ package struct Availability: Sendable {
         var missing: Set<NodeID> = []
 
         /// The share for people, such as `12.5 %`; never 0, since some keys are a problem however few.
-        var percent: String { "\(Text.fixed(max(share * 100, 0.1), digits: share >= 1 ? 0 : 1)) %" }
+        var percent: String { "\(Text.fixed(max(share * 100, 0.1), digits: share > 0.9999 ? 0 : 1)) %" }
     }
 
     /// The replicas of some keys. While the keys move, there are two sets, and each needs its majority.
