@@ -8,7 +8,6 @@ from dataclasses import dataclass
 import stormo_client
 import stormo_wire as wire
 
-REPLICAS = 3
 ACCOUNT_COPIES = 7
 TOKENS = 1 << 64
 
@@ -21,6 +20,7 @@ class Ring:
     """A replica set is a frozenset of the nodes' names."""
 
     def __init__(self, layout):
+        self.layout, self.replication_factor = layout, layout["replication_factor"]
         self.names = {member["id"]: member["name"] for member in layout["members"]}
         zones = {member["id"]: member["zone"] for member in layout["members"]}
         points = sorted((token, member["id"]) for member in layout["members"] for token in wire.member_tokens(member))
@@ -32,7 +32,7 @@ class Ring:
         for owner in dict.fromkeys(owners):
             used = {zones[node] for node in taken}
             (skipped if zones[owner] in used and used != set(zones.values()) else taken).append(owner)
-        return frozenset(self.names[node] for node in (taken + skipped)[:REPLICAS])
+        return frozenset(self.names[node] for node in (taken + skipped)[: self.replication_factor])
 
     @property
     def replica_sets(self):
@@ -79,6 +79,7 @@ class Placement:
         try:
             client.refresh()
             self.ring = Ring(client.ring["layout"])
+            self.epoch, self.acceptors = client.ring["epoch"], frozenset(self.ring.names[node] for node in client.ring["acceptors"])
             self.topics = {name: self._partitions(client.topic(name)) for name in topics}
             self._queue_ids = {name: self._queue_id(client, name) for name in queues}
             # A misspelled register would have other replicas.
@@ -115,7 +116,7 @@ class Placement:
 
     @property
     def is_settled(self):
-        return all(len(partition.replicas) == REPLICAS and partition.in_sync == partition.replicas for partition in self.partitions)
+        return all(len(each.replicas) == self.ring.replication_factor and each.in_sync == each.replicas for each in self.partitions)
 
     def of_keys(self, *keys):
         return [self.ring.replicas(key) for key in keys]

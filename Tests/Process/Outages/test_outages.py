@@ -3,7 +3,6 @@
 import asyncio
 import dataclasses
 import itertools
-import os
 import random
 
 import pytest
@@ -13,10 +12,7 @@ from trial import Trial
 
 
 @pytest.fixture
-def check(tmp_path, monkeypatch, pytestconfig):
-    assert os.getpid() == 1, "start these tests with Tests/Process/Outages/run"
-    # The commands must not find the user's contexts.
-    monkeypatch.setenv("HOME", str(tmp_path))
+def check(tmp_path, program, pytestconfig):
     numbers = itertools.count(1)
 
     def check(case, perform=Trial.perform):
@@ -24,7 +20,7 @@ def check(tmp_path, monkeypatch, pytestconfig):
             case = dataclasses.replace(case, seed=(pytestconfig.getoption("seeds") or [random.randrange(1 << 32)])[0])
         print(f"--seeds {case.seed} repeats this ring")
         folder = tmp_path / f"cluster-{next(numbers)}"
-        if findings := asyncio.run(perform(Trial(os.environ["STORMO_BINARY"], folder, case))):
+        if findings := asyncio.run(perform(Trial(program, folder, case))):
             pytest.fail("\n".join([*findings, f"The logs are in {folder}"]), pytrace=False)
 
     return check

@@ -46,7 +46,6 @@ class Trial:
         self._cluster = Cluster(program, folder, 1, case.shape, DISK_MEBIBYTES, node_flags=("--journal-segment-bytes", "1MiB"))
         self._gateway = self._cluster.servers[GATEWAYS[0]]
         self._url = f"http://{self._gateway.address}:7400"
-        self._seeds = [f"{self._cluster.servers[name].address}:7400" for name in case.shape.nodes]
 
     @contextlib.asynccontextmanager
     async def _prepared(self):
@@ -105,7 +104,7 @@ class Trial:
         """Returns the ring of the cluster, which gets no data."""
         try:
             await self._start_nodes()
-            return Placement(self._seeds, (), ()).ring
+            return Placement(self._cluster.seeds, (), ()).ring
         finally:
             self._cluster.remove()
 
@@ -139,7 +138,7 @@ class Trial:
             yield f"not all nodes are there: {status['problems']}"
 
     async def _unsettled_partitions(self):
-        self._placement = Placement(self._seeds, work.TOPICS, work.QUEUES)
+        self._placement = Placement(self._cluster.seeds, work.TOPICS, work.QUEUES)
         if not self._placement.is_settled:
             yield "some replicas are moving, or not in sync"
 

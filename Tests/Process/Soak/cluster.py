@@ -72,6 +72,16 @@ class Process(launcher.Process):
         super().kill()
         self.child = None
 
+    async def restart_with(self, program):
+        """Stops the process in an orderly way, and starts another program with the same arguments. Returns the exit code."""
+        # Without its child, the process does not count as having ended by itself.
+        child, self.child = self.child, None
+        child.terminate()
+        code = await asyncio.to_thread(child.wait, COMMAND_SECONDS_MAX)
+        self.command[0] = program
+        self.start()
+        return code
+
     @contextlib.contextmanager
     def killed(self):
         self._kills += 1
@@ -151,7 +161,7 @@ class Cluster:
 
     def __init__(self, program, folder, subnet, shape, disk_mebibytes, node_flags=NODE_FLAGS, gateways=GATEWAYS):
         self.folder, self.program, nodes = folder, program, shape.nodes
-        self._gateways = gateways
+        self._gateways, self._subnet, self._disk_mebibytes, self._node_flags = gateways, subnet, disk_mebibytes, node_flags
         self._cut_numbers = itertools.count()
         # How often all hosts were off without their clocks showing it. Durations do not count that time.
         self.unnoticed_outages = 0
@@ -159,18 +169,13 @@ class Cluster:
         compiler = shutil.which("cc") or "clang"
         subprocess.run([compiler, "-shared", "-fPIC", "-O1", "-o", folder / "host.so", FOLDER / "host.c"], check=True)
         addresses = {name: f"127.0.{subnet}.{number}" for number, name in enumerate((*nodes, *gateways), 1)}
-        seeds = ",".join(f"{addresses[name]}:7400" for name in nodes)
-        self._seeds = ["--seeds", seeds]
-        self.disks = {name: Disk(folder / name, disk_mebibytes) for name in nodes}
-        self.servers = {}
-        for name, address in addresses.items():
-            if name in nodes:
-                command = launcher.node_command(program, name, f"{address}:7400", seeds, self.disks[name].data, len(nodes))
-                zone = ["--zone", shape.domain(name)] if shape.zones else []
-                self.servers[name] = Server(name, folder, address, [*command, *zone, *node_flags])
-            else:
-                command = launcher.gateway_command(program, f"{address}:7400", seeds)
-                self.servers[name] = Server(name, folder, address, [*command, "--name", name, "--sqs"], ADMIN_TOKEN=TOKEN)
+        self.seeds = [f"{addresses[name]}:7400" for name in nodes]
+        self.disks, self.servers = {}, {}
+        for name in nodes:
+            self.add_node(name, shape.domain(name) if shape.zones else None)
+        for name in gateways:
+            command = launcher.gateway_command(program, f"{addresses[name]}:7400", ",".join(self.seeds))
+            self.servers[name] = Server(name, folder, addresses[name], [*command, "--name", name, "--sqs"], ADMIN_TOKEN=TOKEN)
         front = f"127.0.0.1:{8080 + subnet}"
         self.url = f"http://{front}"
         (folder / "haproxy.cfg").write_text(proxy_configuration(front, [f"{addresses[name]}:7400" for name in gateways]))
@@ -180,6 +185,14 @@ class Cluster:
     @property
     def processes(self):
         return [*self.servers.values(), self.proxy, *self.workers]
+
+    def add_node(self, name, zone):
+        """Returns a node with an empty disk and the next address, for the caller to start. Unless it is among the seeds, it only joins."""
+        address = f"127.0.{self._subnet}.{len(self.servers) + 1}"
+        self.disks[name] = Disk(self.folder / name, self._disk_mebibytes)
+        command = launcher.node_command(self.program, name, f"{address}:7400", ",".join(self.seeds), self.disks[name].data, len(self.seeds))
+        self.servers[name] = Server(name, self.folder, address, [*command, *(["--zone", zone] if zone else []), *self._node_flags])
+        return self.servers[name]
 
     def start_nodes(self):
         for name in self.disks:
@@ -222,9 +235,10 @@ class Cluster:
         finally:
             subprocess.run(["nft", f"delete {table}"], check=True)
 
-    async def command(self, *arguments, exit_codes=(0,)):
+    async def command(self, *arguments, exit_codes=(0,), program=None):
         """Runs a command of `stormo` against this cluster, and returns its output."""
-        command = ["timeout", "--foreground", "--signal=KILL", str(COMMAND_SECONDS_MAX), self.program, *arguments, *self._seeds]
+        command = ["timeout", "--foreground", "--signal=KILL", str(COMMAND_SECONDS_MAX), program or self.program, *arguments]
+        command += ["--seeds", ",".join(self.seeds)]
         result = await asyncio.to_thread(subprocess.run, command, capture_output=True, text=True, check=False)
         if result.returncode not in exit_codes:
             raise CommandFailed(f"stormo {' '.join(map(str, arguments))} ended with {result.returncode}: {result.stderr.strip()}")

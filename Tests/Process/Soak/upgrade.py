@@ -36,17 +36,11 @@ class Upgrade(Run):
                 self.verdict.fail(load.name, f"a client has seen an error: {load.last_error!r}")
 
     async def _upgrade(self, name):
-        server = self.cluster.servers[name]
         if name in NODES:
             # The fragile topic needs both of its replicas.
             await self.cluster.command("node", "drain", name, "--wait", "60s", "--accept-pause")
-        # Without its child, the process does not count as having ended by itself.
-        child, server.child = server.child, None
-        child.terminate()
-        if (code := await asyncio.to_thread(child.wait, COMMAND_SECONDS_MAX)) != 0:
+        if (code := await self.cluster.servers[name].restart_with(self.options.program)) != 0:
             self.verdict.fail("upgrade", f"{name} has stopped with {code}")
-        server.command[0] = self.options.program
-        server.start()
         if name in GATEWAYS:
             await self._require_or_abort(f"after {name}", functools.partial(self._unused_gateway, name))
 

@@ -1,7 +1,6 @@
 """Every view of a cluster says what requests would find. The script `run` gives these tests their namespaces."""
 
 import asyncio
-import os
 
 import pytest
 from examination import Examination
@@ -9,14 +8,10 @@ from scenarios import FIXED, LOADED, draw_scenario
 
 
 @pytest.fixture
-def check(tmp_path, monkeypatch, pytestconfig):
-    assert os.getpid() == 1, "start these tests with Tests/Process/Views/run"
-    # The commands must not find the user's contexts.
-    monkeypatch.setenv("HOME", str(tmp_path))
-
+def check(tmp_path, program, pytestconfig):
     def check(scenario, perform=Examination.perform):
         folder = tmp_path / "cluster"
-        if findings := asyncio.run(perform(Examination(os.environ["STORMO_BINARY"], folder, scenario, pytestconfig.getoption("alerts")))):
+        if findings := asyncio.run(perform(Examination(program, folder, scenario, pytestconfig.getoption("alerts")))):
             pytest.fail("\n".join([*map(str, findings), f"The logs and the outputs of all views are in {folder}"]), pytrace=False)
 
     return check
