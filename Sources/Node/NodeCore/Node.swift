@@ -89,6 +89,7 @@ package struct Node {
         case .peerStopped(let node): partitions.expireFollowers(on: node, context)
         case .member(let member): context.peers.update(member)
         case .seeds(let nodes): context.peers.set(seeds: nodes)
+        case .unreached(let isUnreached): context.peers.isUnreached = isUnreached
         case .forgotten(let node): context.peers.forget(node)
         case .channelClosed(let channel):
             partitions.forgetWaiters(of: channel)
@@ -523,6 +524,9 @@ extension Node {
 
     /// The ring in force.
     package var ring: Ring? { context.ring }
+
+    /// What the last `NodeInput.unreached` said.
+    package var isUnreached: Bool { context.peers.isUnreached }
 
     /// Whether the node has just started and does not vote yet, because peers have not reported their marks.
     package var isAwaitingMarks: Bool { context.isAwaitingMarks }

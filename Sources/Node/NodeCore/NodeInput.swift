@@ -80,6 +80,8 @@ package enum NodeInput: Sendable {
     case recordAges(RecordAges)
     /// A peer has responded to a request for its clocks after so many milliseconds.
     case roundTrip(to: NodeID, ms: UInt64)
+    /// No other node can connect to this one although it connects to them, or that has ended.
+    case unreached(Bool)
     /// The node is about to stop: it gives its leaderships to others.
     case leaving
     /// Time has passed. Due every 10 ms, from `Node.nextTickMs` on.

@@ -33,6 +33,9 @@ struct Peers {
     /// The nodes that are many times farther from a quorum than the others (`DistanceComparison`); this node may be among them.
     private(set) var distant: [NodeID] = []
 
+    /// Whether no other node can connect to this one. It then gets the responses to its requests, and no other message.
+    var isUnreached = false
+
     /// Counts the changes of members and connections.
     private(set) var changes = 0
 

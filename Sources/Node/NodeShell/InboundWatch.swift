@@ -14,6 +14,8 @@ struct InboundWatch {
     private var incoming = 0
     /// When the next warning is due; nil while there is no cause.
     private var dueMs: UInt64?
+    /// Holds from the first warning until its cause ends.
+    private(set) var isUnreached = false
 
     init(own: PeerIdentity) { self.own = own }
 
@@ -22,7 +24,7 @@ struct InboundWatch {
         guard peer.role == .node, NodeName(peer.name).host != NodeName(own.name).host else { return }
         let change = isOpen ? 1 : -1
         if isOutgoing { outgoing += change } else { incoming += change }
-        if outgoing == 0 || incoming > 0 { dueMs = nil }
+        if outgoing == 0 || incoming > 0 { (dueMs, isUnreached) = (nil, false) }
     }
 
     /// Returns the line for the log when one is due.
@@ -33,7 +35,7 @@ struct InboundWatch {
             dueMs = atMs
             return nil
         }
-        dueMs = nowMs + Self.repeatMs
+        (dueMs, isUnreached) = (nowMs + Self.repeatMs, true)
         return
             "\(own.name) connects to other nodes, but none connects to it at \(own.address), so they seem dead to each other: "
             + "open that port in the firewalls, or correct its --advertise address"

@@ -144,6 +144,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
             if let damage = storage.damage { onFailure?(.storage(.corrupt(damage))) }
             if let refusal = handshakes.fatalRefusal { onFailure?(.refused(refusal)) }
             if let line = inbound.warning(nowMs: nowMs) { observer.note(.warning, line) }
+            if inbound.isUnreached != core.isUnreached { handle(.unreached(inbound.isUnreached)) }
             if withdrawn.isDue(nowMs: nowMs) { reviewCredentials(nowMs: nowMs) }
             for node in departed.due(among: swim.members, ring: core.ring, nowMs: nowMs) { gossip(.forget(node)) }
         }

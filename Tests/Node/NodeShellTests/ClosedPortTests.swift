@@ -34,6 +34,9 @@ import WireTransport
         #expect(seconds == [5, 65])
         let line = watch.warning(nowMs: 125_000) ?? ""
         #expect(line.contains("10.0.0.3:7400") && line.contains("firewall") && line.contains("--advertise"))
+        #expect(watch.isUnreached)
+        watch.count(Self.identity(1), isOutgoing: false, isOpen: true)
+        #expect(!watch.isUnreached)
     }
 
     @Test func `a node that is alone, is dialled back, or has lost its peers does not warn`() {
@@ -48,7 +51,7 @@ import WireTransport
         seconds += warnings(&watch, during: 101...104)
         watch.count(peer, isOutgoing: true, isOpen: false)
         seconds += warnings(&watch, during: 105...200)
-        #expect(seconds.isEmpty)
+        #expect(seconds.isEmpty && !watch.isUnreached)
     }
 
     // MARK: The other nodes

@@ -141,6 +141,7 @@ extension PartitionReplicas {
         -> Bool
     {
         guard configuration.inSync.contains(ownMember(partition, configuration, context)) else { return false }
+        guard !context.missesAcknowledgements(under: configuration) else { return false }
         guard !isLeaving, !context.isWithdrawn || successors(of: configuration, context).isEmpty else { return false }
         if configuration.primary == context.identity.id || follower.refusedEpoch == configuration.epoch {
             return context.store.acceptsDeletions

@@ -178,6 +178,9 @@ extension PartitionReplicas {
         if context.isWithdrawn, !readySuccessors(of: primary, context).isEmpty {
             return stepDown(partition.id, because: "its disk is slow", &context)
         }
+        if context.missesAcknowledgements(under: primary.configuration) {
+            return stepDown(partition.id, because: "no other node can connect to it", &context)
+        }
         expireFetches(partition, primary, &context)
         tickLeadershipCheck(partition, primary, &context)
         expireProduces(primary, &context)

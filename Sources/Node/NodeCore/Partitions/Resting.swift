@@ -76,7 +76,7 @@ extension NodeInput {
         switch self {
         case .tick, .recordAges, .roundTrip, .durable, .loaded, .channelClosed, .requests, .answer, .answers: .none
         case .request(_, _, _, let message): message.disturbed
-        case .peerUp, .peerFeatures, .peerDown, .peerStopped, .member, .seeds, .forgotten, .leaving: .all
+        case .peerUp, .peerFeatures, .peerDown, .peerStopped, .member, .seeds, .forgotten, .unreached, .leaving: .all
         }
     }
 }

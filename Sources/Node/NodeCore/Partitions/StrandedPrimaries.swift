@@ -62,6 +62,12 @@ extension PartitionReplicas {
 }
 
 extension NodeContext {
+    /// Followers acknowledge over their own connections, so a node that they cannot reach commits nothing with them. It can still write
+    /// the register, and would take the leadership from a working primary again and again.
+    func missesAcknowledgements(under configuration: PartitionConfiguration) -> Bool {
+        peers.isUnreached && configuration.inSync.count > 1
+    }
+
     func isStranded(_ primary: NodeID, in id: PartitionID, _ configuration: PartitionConfiguration) -> Bool {
         links.hasCuts(at: primary) && !canServe(primary, id, configuration)
     }
