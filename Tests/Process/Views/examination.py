@@ -59,14 +59,33 @@ class Examination:
     async def perform_under_load(self):
         """Returns the findings of a healthy cluster. Its scrapes are closer than the rules assume, so shorter troubles fire an alert."""
         async with self._prepared():
-            flags, scrapes = ("--concurrency", "256", "--duration", f"{LOAD_SECONDS}s"), []
+            flags = ("--concurrency", "256", "--duration", f"{LOAD_SECONDS}s")
             loads = asyncio.gather(*(self._cluster.command("bench", *load, *flags, exit_codes=(0, 1)) for load in LOADS))
-            while not loads.done():
-                scrape, _ = await asyncio.gather(self._observer.scrape(), asyncio.sleep(LOAD_PAUSE_SECONDS))
-                scrapes.append(scrape)
-            print(*await loads, f"{len(scrapes)} scrapes", sep="\n")
-            critical = critical_alerts(await self._observer.alerts(scrapes))
-            return [Finding(BLAME, "the alerts", f"{name} fires under load") for name in critical]
+            return await self._alerts_during(loads, "under load")
+
+    async def perform_upgrade(self, program):
+        """Returns the findings of a cluster that is upgraded to `program` in the manual's order. It is scraped as under load."""
+        async with self._prepared():
+            return await self._alerts_during(asyncio.gather(self._upgrade(program)), "during the upgrade")
+
+    async def _upgrade(self, program):
+        for name in self._nodes:
+            await self._cluster.command("node", "drain", name, "--wait", "60s")
+            await self._cluster.servers[name].restart_with(program)
+            await require(self._unready_gateways)
+        for name in GATEWAYS:
+            await self._cluster.servers[name].restart_with(program)
+            await require(self._unready_gateways)
+        await require(self._failing_requests)
+
+    async def _alerts_during(self, work, circumstance):
+        scrapes = []
+        while not work.done():
+            scrape, _ = await asyncio.gather(self._observer.scrape(), asyncio.sleep(LOAD_PAUSE_SECONDS))
+            scrapes.append(scrape)
+        print(*filter(None, await work), f"{len(scrapes)} scrapes", sep="\n")
+        critical = critical_alerts(await self._observer.alerts(scrapes))
+        return [Finding(BLAME, "the alerts", f"{name} fires {circumstance}") for name in critical]
 
     @property
     def _seconds(self):
