@@ -49,7 +49,9 @@ import Wire
             #expect(!ring.ignoresHosts)
             guard hostCount >= 3 else { continue }
             let acceptorHosts = ring.acceptors.compactMap { configured[$0]?.host }
-            #expect(acceptorHosts.count == min(hostCount, 5) && Set(acceptorHosts).count == acceptorHosts.count)
+            // Of four acceptors in three zones, one zone would have half.
+            let expected = (zones, factor, hostCount) == (3, 3, 4) ? 3 : min(hostCount, 5)
+            #expect(acceptorHosts.count == expected && Set(acceptorHosts).count == acceptorHosts.count)
         }
     }
 

@@ -50,6 +50,17 @@ import Wire
         #expect(try both.leaving("\(NodeID(3))").id == NodeID(3))
     }
 
+    @Test func `lists name each node once, and a living node among lost ones goes too`() throws {
+        var members = reinstalled.members
+        members.append(Self.node(5, "n5", "e:1"))
+        let names = NodeNames(ring: reinstalled.ring, members: members)
+        #expect(try names.replacedNodes("n3,n1,c:1").map(\.id) == [NodeID(3), NodeID(1)])
+        #expect(try names.joiningNodes("n3,n5,e:1", virtualNodes: 1).map(\.id) == [NodeID(4), NodeID(5)])
+        #expect(throws: RingRefusal.self) { try names.joiningNodes("n5,n6", virtualNodes: 1) }
+        let odd = NodeNames(ring: reinstalled.ring, members: members + [Self.node(6, "n5,n6", "f:1")])
+        #expect(try odd.joiningNodes("n5,n6", virtualNodes: 1).map(\.id) == [NodeID(6)])
+    }
+
     @Test func `a node outside the ring learns what to do`() {
         func advice(_ member: MemberInfo) -> String { NodeNames.advice(to: member.identity, outside: reinstalled.ring) }
         #expect(advice(Self.node(5, "n5", "e:1")) == "add it with 'stormo ring add n5'")

@@ -65,7 +65,8 @@ extension PartitionReplicas {
 extension NodeContext {
     /// Whether the nodes stand in more than one named zone.
     fileprivate func spanZones(_ nodes: [NodeID]) -> Bool {
-        let zones = nodes.compactMap { ring?.member($0)?.zone }.filter { !$0.isEmpty }
+        let zones = nodes.compactMap { ring?.layout.partitionZone(of: $0) ?? ring?.next?.partitionZone(of: $0) }.filter
+        { !$0.isEmpty }
         return zones.contains { $0 != zones[0] }
     }
 }

@@ -107,9 +107,9 @@ extension RingManager {
             RingMember(
                 id: $0.id, name: $0.name, address: $0.address, zone: $0.zone, virtualNodes: context.limits.virtualNodes)
         }
-        return Ring(
-            clusterID: id, epoch: Epoch(1),
-            layout: RingLayout(spreading: members, replicationFactor: context.limits.replicationFactor))
+        let layout = RingLayout(
+            spreading: members, replicationFactor: context.limits.replicationFactor, by: context.placementRule)
+        return context.restingRing(layout, of: id, epoch: Epoch(1))
     }
 
     /// Votes; says when the vote is durable, or nil when this node has voted for other initial members.

@@ -19,30 +19,47 @@ struct NodeNames {
 
     /// The members that a name stands for: one node, all nodes of a host, or those of several such names between commas.
     func leavingNodes(_ name: String) throws(RingRefusal) -> [RingMember] {
-        if let nodes = NodeName.nodes(onHost: name, among: ringMembers, name: \.name) { return nodes }
-        let names = name.split(separator: ",")
-        guard names.count > 1, !ringMembers.contains(where: { $0.isCalled(name) }) else { return [try leaving(name)] }
-        var named: [RingMember] = []
-        for each in names { named += try leavingNodes(String(each)) }
-        return ringMembers.filter { member in named.contains { $0.id == member.id } }
+        try each(in: name) { name throws(RingRefusal) in
+            if let nodes = NodeName.nodes(onHost: name, among: ringMembers, name: \.name) { return nodes }
+            return [try leaving(name)]
+        }
     }
 
     /// The members that a replacement takes out. Of a host with lost nodes, only those go: it may have lost single disks.
     func replacedNodes(_ name: String) throws(RingRefusal) -> [RingMember] {
-        let nodes = try leavingNodes(name)
-        let lost = nodes.filter { node in !members.contains { $0.identity.id == node.id && $0.state == .alive } }
-        return lost.isEmpty ? nodes : lost
+        try each(in: name) { name throws(RingRefusal) in
+            let nodes = try leavingNodes(name)
+            let lost = nodes.filter { node in !members.contains { $0.identity.id == node.id && $0.state == .alive } }
+            return lost.isEmpty ? nodes : lost
+        }
     }
 
-    /// The nodes outside the ring that a name stands for: one node, or all living ones of a host.
+    /// The nodes outside the ring that a name stands for: one node, all living ones of a host, or those of several such names.
     func joiningNodes(_ name: String, virtualNodes: UInt16) throws(RingRefusal) -> [RingMember] {
         let waiting = members.filter {
             $0.identity.role == .node && $0.state == .alive && ring.member($0.identity.id) == nil
         }.map(\.identity)
-        guard let nodes = NodeName.nodes(onHost: name, among: waiting, name: \.name) else {
-            return [try joining(name, virtualNodes: virtualNodes)]
+        return try each(in: name) { name throws(RingRefusal) in
+            guard let nodes = NodeName.nodes(onHost: name, among: waiting, name: \.name) else {
+                return [try joining(name, virtualNodes: virtualNodes)]
+            }
+            return nodes.map { Self.member($0, virtualNodes: virtualNodes) }
         }
-        return nodes.map { Self.member($0, virtualNodes: virtualNodes) }
+    }
+
+    /// Returns the nodes of all names between commas, each once. A known name that has a comma itself is no list.
+    private func each(in list: String, _ nodes: (String) throws(RingRefusal) -> [RingMember]) throws(RingRefusal)
+        -> [RingMember]
+    {
+        let known = ring.members.map(\.name) + members.map(\.identity.name)
+        let names = list.split(separator: ",").map(String.init)
+        guard names.count > 1, !known.contains(where: { NodeName($0).matches(list) || NodeName($0).host == list })
+        else {
+            return try nodes(list)
+        }
+        var found: [RingMember] = []
+        for name in names { found += try nodes(name).filter { !found.contains($0) } }
+        return found
     }
 
     /// The member of the ring that is to go.

@@ -34,7 +34,7 @@ extension RingManager {
                 let hint = ring.layout.usesHosts ? "; a host's name stands for all its lost nodes at once" : ""
                 throw RingRefusal(
                     .ringRefused,
-                    "\(copier.name) would have to copy keys and does not answer: bring it back, or remove all lost nodes in one change, as in 'stormo ring remove n4,n5'\(hint)"
+                    "\(copier.name) would have to copy keys and does not answer: bring it back, or remove all lost nodes in one change, as in 'stormo ring remove n4,n5' or 'stormo ring replace n4,n5 n6,n7'\(hint)"
                 )
             }
             if let copier = plan.shares.first(where: { $0.copies > 0 && context.needsUpgradeToCopy($0.node) }) {
@@ -91,9 +91,7 @@ extension RingManager {
                 throw RingRefusal(
                     .ringRefused, "a replication factor is 1 to \(WireLimits.ringMembersMax), found \(wanted)")
             }
-            guard wanted != factor || ring.ignoresHosts else {
-                throw RingRefusal(.ringRefused, "the replication factor is \(wanted) already")
-            }
+            if wanted == factor, !ring.ignoresHosts { try requireBetterPlacement(than: ring, context) }
             factor = wanted
         case .abort: break
         }
@@ -109,7 +107,7 @@ extension RingManager {
             throw RingRefusal(
                 .ringRefused, "a ring has at most \(WireLimits.ringMembersMax) members, also while a host is replaced")
         }
-        let target = RingLayout(spreading: members, replicationFactor: factor)
+        let target = RingLayout(spreading: members, replicationFactor: factor, by: context.placementRule)
         // A ring that grows towards enough hosts passes through layouts with too few.
         if target.hasTooFewHosts, !ring.layout.hasTooFewHosts, target.hosts.count <= ring.layout.hosts.count {
             throw RingRefusal(
@@ -118,6 +116,18 @@ extension RingManager {
             )
         }
         return target
+    }
+
+    /// A change that keeps the members and the number of replicas must at least spread them better.
+    private func requireBetterPlacement(than ring: Ring, _ context: NodeContext) throws(RingRefusal) {
+        guard ring.isOutdated, !SiteMutation.outdatedRingStays.isOn else {
+            throw RingRefusal(.ringRefused, "the replication factor is \(ring.replicationFactor) already")
+        }
+        guard context.placementRule == .zones else {
+            throw RingRefusal(
+                .ringRefused,
+                "a node runs a release before 0.8.0, which cannot spread replicas over zones: upgrade all nodes first")
+        }
     }
 
     /// What a change moves, and where it would leave too few living replicas.
@@ -203,7 +213,7 @@ extension RingManager {
             transition.copiers.isSubset(of: transition.held)
         else { return }
         transition.isDeciding = true
-        let final = Ring(clusterID: ring.clusterID, epoch: Epoch(ring.epoch.rawValue + 1), layout: next)
+        let final = context.restingRing(next, of: ring.clusterID, epoch: Epoch(ring.epoch.rawValue + 1))
         decide(final, .end(final), &context)
     }
 

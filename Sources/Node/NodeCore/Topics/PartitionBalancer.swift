@@ -191,7 +191,7 @@ extension TopicAdmin {
     /// The nodes that may have replicas: those that are in the ring and stay in it.
     private func places(_ context: NodeContext) -> [PartitionPlacement.Place] {
         guard let ring = context.ring else { return [] }
-        return PartitionPlacement.places(of: ring.layout).filter {
+        return ring.layout.partitionPlaces.filter {
             ring.next?.member($0.node) != nil || ring.next == nil
         }
     }

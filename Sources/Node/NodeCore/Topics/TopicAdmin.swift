@@ -391,7 +391,7 @@ struct TopicAdmin {
         guard let ring = context.ring else { return }
         procedures[id]?.stage = .createPartitions(left: missing.count)
         procedures[id]?.hasCreatedPartitions = true
-        let places = PartitionPlacement.places(of: ring.layout)
+        let places = ring.layout.partitionPlaces
         for index in missing {
             let partition = PartitionID(topic: topic.id, index: index)
             let replicas = PartitionPlacement.initialReplicas(

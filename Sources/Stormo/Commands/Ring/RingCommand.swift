@@ -39,7 +39,7 @@ struct RingCommand: AsyncParsableCommand {
             commandName: "add", abstract: "Give a node that holds no keys yet its share, or all such nodes of a host.",
             discussion: "The node must run in the cluster: start it with the cluster's name, secret and seeds first.")
 
-        @Argument(help: "The node or host.") var node: String
+        @Argument(help: "The node or host. Separate several by commas.") var node: String
         @OptionGroup var options: ChangeOptions
 
         func run() async throws { try await options.run(.add(try RingCommand.name(node))) }
@@ -60,10 +60,11 @@ struct RingCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "replace", abstract: "Put a node that holds no keys yet in another's place.",
             discussion: "The node that goes may be dead. Less is copied than by a removal and an addition. "
-                + "If some nodes of a host are dead, its name stands for those only.")
+                + "If some nodes of a host are dead, its name stands for those only. Replace all dead nodes in one change."
+        )
 
-        @Argument(help: "The node or host that goes.") var node: String
-        @Argument(help: "The node or host that takes its place.") var replacement: String
+        @Argument(help: "The node or host that goes. Separate several by commas.") var node: String
+        @Argument(help: "The node or host that takes its place, or several.") var replacement: String
         @OptionGroup var options: ChangeOptions
 
         func run() async throws {
@@ -76,7 +77,8 @@ struct RingCommand: AsyncParsableCommand {
             commandName: "set-replicas", abstract: "Change the replication factor of keys.",
             discussion:
                 "With fewer nodes than that, every node holds all keys; more replicas are made when nodes join. "
-                + "Existing topics keep their own factor, which 'stormo topic alter' changes."
+                + "Existing topics keep their own factor, which 'stormo topic alter' changes. "
+                + "With the present factor, it spreads the replicas of an earlier release's ring over hosts and zones."
         )
 
         @Argument(help: "Replicas of every key, at least 1.") var copies: Int
@@ -126,9 +128,10 @@ struct RingCommand: AsyncParsableCommand {
                 if case .remove = change {
                     report.replicasWanted = client.cluster?.ring.map { Int($0.layout.replicationFactor) }
                 }
+                let layout = client.cluster.map { PartitionMoves.layout(after: plan, in: $0) }
+                report.indispensableZone = layout?.indispensableZone
                 // Without their answers the change is the same; the report only says less about it.
-                if let cluster = client.cluster, let topics = try? await client.topics() {
-                    let layout = PartitionMoves.layout(after: plan, in: cluster)
+                if let cluster = client.cluster, let layout, let topics = try? await client.topics() {
                     let impairments = PartitionMoves.Impairments(in: cluster, reports: statistics)
                     report.add(PartitionMoves.left(topics, in: layout, despite: impairments))
                 }
@@ -173,8 +176,11 @@ struct RingCommand: AsyncParsableCommand {
     }
 
     private static func name(_ text: String) throws -> String {
-        guard !text.isEmpty, text.utf8.count <= WireLimits.nameBytesMax else {
-            throw ValidationError("a node is named by its name, its id or its address, 1 to 255 bytes")
+        guard !text.isEmpty, text.utf8.count <= WireLimits.nodeListBytesMax,
+            text.split(separator: ",").allSatisfy({ $0.utf8.count <= WireLimits.nameBytesMax })
+        else {
+            throw ValidationError(
+                "a node is named by its name, its id or its address, 1 to 255 bytes, and a list has up to 2,000")
         }
         return text
     }

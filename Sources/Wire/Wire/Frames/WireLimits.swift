@@ -40,6 +40,8 @@ public enum WireLimits {
     public static let partitionsMax = 1_024
     /// A name of a cluster, node, topic or group, in bytes of UTF-8.
     public static let nameBytesMax = 255
+    /// The nodes between commas in a change of the ring, in bytes. Two such lists fit its message.
+    public static let nodeListBytesMax = 2_000
     /// The text of an error, in bytes.
     public static let detailBytesMax = 1_024
     /// Lists of small things in one message (statistics, members): what a page of text holds.

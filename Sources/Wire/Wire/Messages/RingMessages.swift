@@ -33,11 +33,11 @@ public enum RingChange: Hashable, Sendable {
     init(from reader: inout ByteReader) throws(WireError) {
         let kind: UInt8 = try reader.integer("ring change")
         switch kind {
-        case 1: self = .add(try reader.text("node"))
-        case 2: self = .remove(try reader.text("node"))
+        case 1: self = .add(try reader.text("node", max: WireLimits.nodeListBytesMax))
+        case 2: self = .remove(try reader.text("node", max: WireLimits.nodeListBytesMax))
         case 3:
-            let node = try reader.text("node")
-            self = .replace(node, with: try reader.text("replacement"))
+            let node = try reader.text("node", max: WireLimits.nodeListBytesMax)
+            self = .replace(node, with: try reader.text("replacement", max: WireLimits.nodeListBytesMax))
         case 4: self = .replicationFactor(Int(try reader.integer("replication factor", as: UInt16.self)))
         case 5: self = .abort
         default: throw .invalid(field: "ring change", found: "\(kind)", expected: "1 to 5")

@@ -23,7 +23,7 @@ public struct Ring: Sendable, Equatable {
     /// The members that decide the next epoch, in the order of their ids, at most `WireLimits.ringAcceptorsMax`.
     public let acceptors: [NodeID]
 
-    /// Puts a ring together. Without `acceptors` they are members of the layout in force, one per host.
+    /// Puts a ring together. Without `acceptors` they are members of the layout in force, spread over hosts and zones.
     public init(
         clusterID: ClusterID, epoch: Epoch, layout: RingLayout, next: RingLayout? = nil, acceptors: [NodeID]? = nil
     ) {
@@ -31,7 +31,7 @@ public struct Ring: Sendable, Equatable {
         self.epoch = epoch
         self.layout = layout
         self.next = next
-        self.acceptors = acceptors ?? layout.preferredAcceptors
+        self.acceptors = acceptors ?? layout.acceptors(by: .zones)
     }
 
     /// A ring at rest. Members may come in any order.

@@ -39,6 +39,10 @@ public struct RingLayout: Sendable, Equatable {
     public let replicationFactor: Int
     /// In the order of their ids.
     public let members: [RingMember]
+    /// The members with their configured zones instead of the parts of zones.
+    package let configuredMembers: [RingMember]
+    /// The number of configured zones.
+    package let zoneCount: Int
 
     /// All tokens in order, and the replica set of the keys that each one is the next to.
     let tokens: [UInt64]
@@ -50,6 +54,8 @@ public struct RingLayout: Sendable, Equatable {
         self.replicationFactor = replicationFactor
         let members = members.sorted { $0.id < $1.id }
         self.members = members
+        configuredMembers = ZoneParts.configured(members, replicationFactor: replicationFactor)
+        zoneCount = Set(configuredMembers.map(\.zone)).count
         var points: [(token: UInt64, owner: Int)] = []
         for (index, member) in members.enumerated() {
             for token in member.tokens { points.append((token, index)) }

@@ -63,7 +63,9 @@ package struct PartitionPlacement {
     package static func places(of layout: RingLayout) -> [Place] {
         let sharesHosts = layout.hasTooFewHosts
         return layout.hosts.flatMap { nodes in
-            nodes.map { Place(node: $0.id, zone: $0.zone, host: sharesHosts ? nil : nodes[0].id) }
+            nodes.map {
+                Place(node: $0.id, zone: layout.partitionZone(of: $0.id) ?? "", host: sharesHosts ? nil : nodes[0].id)
+            }
         }
     }
 
