@@ -52,6 +52,13 @@ package struct Availability: Sendable {
         return model
     }
 
+    /// The cluster once all its nodes work.
+    var healthy: Availability {
+        var model = self
+        model.nodes = NodeConditions(working: answers.cluster.ringMembers.map(\.id))
+        return model
+    }
+
     /// The members in one of these conditions.
     package func members(_ conditions: NodeConditions.Condition...) -> [NodeID] {
         answers.cluster.ringMembers.map(\.id).filter { conditions.contains(nodes[$0]) }

@@ -12,6 +12,8 @@ package struct ClusterDiagnosis {
     private let labels: NodeLabels
     private let clocks: ClockComparison
     private let oneWay: OneWayNodes
+    private let hosts: HostHealth
+    private let advice: ReplacementAdvice
 
     /// Looks at these answers.
     package init(_ answers: ClusterAnswers) {
@@ -22,6 +24,10 @@ package struct ClusterDiagnosis {
         labels = NodeLabels(cluster.ringMembers)
         clocks = ClockComparison(answers, labels)
         oneWay = OneWayNodes(answers)
+        // A node that connects to the others is no more lost than one that answers here.
+        var running = answers
+        running.reachedFromHere.formUnion(oneWay.nodes)
+        (hosts, advice) = (HostHealth(running), ReplacementAdvice(running))
     }
 
     /// What needs action, the worst first.
@@ -35,16 +41,12 @@ package struct ClusterDiagnosis {
                     fix: "start the nodes that the log of each one names: stormo node …")
             ]
         }
-        // A host whose nodes connect to the others is no more lost than one whose nodes answer here.
-        var running = answers
-        running.reachedFromHere.formUnion(oneWay.nodes)
-        let hosts = HostHealth(running)
         let nodes = hosts.problems + members.filter { !hosts.reports($0) }.compactMap { node($0, ring) }
         let groups: [[Problem]] = [
             keys, restore, lostDirectories, nodes, ClusterTimeHealth(answers).problems, clocks.problems,
             StoredDamage(answers, labels).problems,
             ConnectionMatrix(answers, labels).problems, PartitionHealth(answers, model).problems,
-            SharedZones(answers).problems, Delays(answers).problems, EarlySigns(answers, labels).problems,
+            ZoneLoss(answers, model).problems, Delays(answers).problems, EarlySigns(answers, labels).problems,
             QueueHealth(answers).problems,
             KeyStorageHealth(answers).problems, BackupHealth(answers.backups).problems,
         ]
@@ -135,13 +137,12 @@ package struct ClusterDiagnosis {
                     fix: "check its --advertise address, and the firewalls between the nodes")
             }
             if let problem = oneWay.problem(of: member.id, label: label, address: address) { return problem }
-            let advice = ReplacementAdvice(answers)
-            if let new = reinstalled(member) {
+            if let new = advice.reinstalled(member) {
                 return Problem(
                     .nodeReinstalled, "\(new.name) (\(new.id)) is new on the host of \(label)",
                     fix: advice.text(for: [member.id], "\(name) \(new.name)"))
             }
-            let what = cluster.state(of: member.id) == .left ? "was stopped" : "is dead"
+            let what = cluster.state(of: member.id) == .left ? "was stopped" : "is dead" + lookupFailure(of: member.id)
             if let transition = RingTransition(ring), transition.joining.contains(where: { $0.id == member.id }) {
                 return Problem(
                     .nodeDown, "\(label) \(what), and the ring waits for it",
@@ -151,29 +152,15 @@ package struct ClusterDiagnosis {
                 .nodeDown, "\(label) \(what)",
                 fix:
                     "\(Problem.start(member)); if it is lost, "
-                    + advice.text(for: [member.id], "\(name) \(replacement(of: member, ring))")
+                    + advice.text(for: [member.id], "\(name) \(advice.successors.first ?? "NEW-NODE")")
             )
         }
     }
 
-    /// A node outside the ring for one that is lost; each is proposed once.
-    private func replacement(of member: RingMember, _ ring: Ring) -> String {
-        let lost = ring.members.filter { !isAlive($0.id) }
-        let taken = lost.compactMap(reinstalled)
-        let spares = outsiders.filter { !taken.contains($0) }
-        let place = lost.filter { reinstalled($0) == nil }.firstIndex { $0.id == member.id } ?? 0
-        return place < spares.count ? spares[place].name : "NEW-NODE"
-    }
-
-    /// The living node outside the ring that runs where a dead member did, or under its name.
-    private func reinstalled(_ member: RingMember) -> PeerIdentity? {
-        outsiders.first { $0.name == member.name } ?? outsiders.first { $0.address == member.address }
-    }
-
-    private var outsiders: [PeerIdentity] {
-        cluster.members.filter {
-            $0.identity.role == .node && $0.state == .alive && cluster.ring?.member($0.identity.id) == nil
-        }.map(\.identity)
+    /// A node whose name does not resolve seems dead although it may run. Empty if no other node reports that.
+    private func lookupFailure(of node: NodeID) -> String {
+        let failures = answers.peers.values.flatMap(\.peers).filter { $0.node == node }.compactMap(\.failure)
+        return failures.filter { $0.contains("DNS ") }.min().map { " (\($0))" } ?? ""
     }
 
     /// What is wrong with a node that lives.
@@ -238,7 +225,7 @@ package struct ClusterDiagnosis {
         guard !answers.isCutOff else { return [] }
         var notes = Redundancy(answers).notes + Delays(answers).notes + QueueHealth(answers).notes
         notes += UnfinishedUpgrade(answers).notes + ClusterTimeHealth(answers).notes + SlowLinks(answers).notes
-        notes += StoredDamage(answers, labels).notes
+        notes += ZoneLoss(answers, model).notes + StoredDamage(answers, labels).notes
         notes += KeyStorageHealth(answers).notes + TrailingNodes(answers.statistics).notes(in: answers.cluster)
         notes += BackupHealth(answers.backups).notes + IdleGroups(answers).notes
         for member in members {
@@ -267,7 +254,7 @@ package struct ClusterDiagnosis {
         }
         // While a member is down, a spare node may have to take its place.
         if answers.cluster.ring != nil, members.allSatisfy({ isAlive($0.id) }) {
-            notes += outsiders.map { "\($0.name) holds no keys: 'stormo ring add \($0.name)' gives it its share" }
+            notes += advice.spares.map { "\($0.name) holds no keys: 'stormo ring add \($0.name)' gives it its share" }
         }
         return notes
     }

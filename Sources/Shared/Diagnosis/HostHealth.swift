@@ -50,8 +50,7 @@ package struct HostHealth {
         if isReinstalled {
             return Problem(
                 .nodeReinstalled, "the host \(host) has lost its \(nodes.count) nodes and runs new ones",
-                fix: advice.obstacle(for: nodes.map(\.id))
-                    ?? "when all of them run: stormo ring replace \(host) \(host)")
+                fix: "when all of them run, " + advice.text(for: nodes.map(\.id), "\(host) \(host)"))
         }
         let state = nodes.allSatisfy { cluster.state(of: $0.id) == .left } ? "was stopped" : "is down"
         let units = nodes.map(Problem.unit).joined(separator: " ")

@@ -29,6 +29,9 @@ package struct NodeConditions: Sendable {
     private(set) var withdrawn: Set<NodeID> = []
     private var unreached: [NodeID: Set<NodeID>] = [:]
 
+    /// All of these work, and reach each other.
+    init(working nodes: [NodeID]) { for node in nodes { conditions[node] = .works } }
+
     init(_ answers: ClusterAnswers) {
         let members = answers.cluster.ringMembers.map(\.id)
         // Nodes speak several times a second, so one that was silent for two seconds is not counted on.

@@ -142,3 +142,11 @@ struct PartitionHealth {
         return model.nodes.hasCuts || !nodes.isDisjoint(with: unreached) ? "the nodes reach each other" : nil
     }
 }
+
+enum PartitionNames {
+    /// The first names, and how many follow.
+    static func list(_ names: [String], namedMax: Int) -> String {
+        names.prefix(namedMax).joined(separator: ", ")
+            + (names.count > namedMax ? " and \(names.count - namedMax) more" : "")
+    }
+}

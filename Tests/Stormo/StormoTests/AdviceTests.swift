@@ -34,8 +34,10 @@ import Wire
         ClusterDiagnosis(answers).problems.compactMap { $0.fix.firstMatch(of: /ring replace ([^']+)/)?.1 }
     }
 
-    @Test func `a spare node is proposed for one lost node only`() {
-        #expect(replacements(answers(replicas: 5, dead: [2, 3])) == ["n2 n6", "n3 NEW-NODE"])
+    @Test func `several lost nodes are replaced in one change, unless one has the last copy of a record`() {
+        #expect(replacements(answers(replicas: 5, dead: [2, 3])) == ["n2,n3 n6", "n2,n3 n6"])
+        #expect(replacements(answers(replicas: 5, dead: [2, 3, 6])) == ["n2,n3 NEW-NODES", "n2,n3 NEW-NODES"])
+        #expect(replacements(answers(replicas: 5, dead: [2, 3], inSync: [3])).isEmpty)
     }
 
     @Test func `a node is not replaced while it may have the last copy of a key or a record`() {

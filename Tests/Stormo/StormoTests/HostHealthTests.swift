@@ -79,7 +79,7 @@ import Wire
                     + "if it is lost, run 'stormo ring replace b NEW-HOST'"
             ])
         scene.waiting = ["b", "b@2"]
-        #expect(scene.problems.count == 1 && scene.problems[0].hasSuffix("stormo ring replace b b"))
+        #expect(scene.problems.count == 1 && scene.problems[0].hasSuffix("run 'stormo ring replace b b'"))
         #expect(Scene(dead: ["b@2"]).problems.first?.contains("systemctl restart stormo-node@2)") == true)
     }
 

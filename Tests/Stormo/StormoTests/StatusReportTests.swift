@@ -260,16 +260,14 @@ import Wire
         #expect(StatusReport(answers).problems.map(\.kind) == [.noQuorum, .topicsUnknown])
     }
 
-    @Test func `a spare node is proposed for one lost node only`() {
+    @Test func `a lost node is not to be replaced alone while another is dead`() {
         var scene = Scene()
         (scene.ringSize, scene.replicationFactor) = (5, 5)
         scene.states = [1: .alive, 2: .dead, 3: .dead, 4: .alive, 5: .alive, 6: .alive]
         let fixes = scene.report.problems.filter { $0.kind == .nodeDown }.map(\.fix)
-        #expect(
-            fixes == [
-                "start it again (systemctl restart stormo-node); if it is lost, run 'stormo ring replace n2 n6'",
-                "start it again (systemctl restart stormo-node); if it is lost, run 'stormo ring replace n3 NEW-NODE'",
-            ])
+        let fix =
+            "start it again (systemctl restart stormo-node); if it is lost, start the other dead nodes first, or run 'stormo ring replace n2,n3 n6'"
+        #expect(fixes == [fix, fix])
     }
 
     @Test func `no replacement is proposed while keys lack a majority`() {

@@ -174,7 +174,7 @@ struct DoctorReport: Encodable, Sendable {
             notes.append(
                 "\(count == 0 ? "no further node" : Text.counted(UInt64(count), "further node")) may fail at present")
         }
-        notes += HostHealth(answers).notes + SlowLinks(answers).notes
+        notes += HostHealth(answers).notes + ZoneLoss(answers, model).notes + SlowLinks(answers).notes
         return notes.isEmpty
             ? .well("keys and topics are replicated to tolerate \(Text.counted(UInt64(count), "failed \(unit)"))")
             : .noted(notes)

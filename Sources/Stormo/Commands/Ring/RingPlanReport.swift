@@ -1,4 +1,5 @@
 import CommandKit
+import Diagnosis
 import Settings
 import StormoClient
 import Wire
@@ -47,6 +48,8 @@ struct RingPlanReport: Encodable, Sendable, Hashable {
     var replicas: Int
     /// Copies that there should be; fewer nodes than that hold fewer.
     var replicasWanted: Int?
+    /// A zone without which some keys would have no majority afterwards; absent if there is none, or only one zone.
+    var indispensableZone: String?
     /// Every node before or after, by name.
     var nodes: [Node]
     /// Where too few replicas live; with any, the change is refused.
@@ -160,6 +163,13 @@ struct RingPlanReport: Encodable, Sendable, Hashable {
             lines += [
                 "",
                 "WARNING: \(replicasWanted) replicas of every key are wanted, and there would be \(replicas): \(result)",
+            ]
+        }
+        if let indispensableZone {
+            let remedy = ZoneLoss.remedy(replicas: replicas)
+            lines += [
+                "",
+                TerminalText.line("WARNING: the loss of the zone '\(indispensableZone)' would stop keys: \(remedy)"),
             ]
         }
         if let partitionsToMove, partitionsToMove > 0 {
