@@ -322,6 +322,7 @@ sim: stormo-sim-with-mutants
 	$(SIMULATOR) run --names --seeds $(SEEDS) $(ARGS)
 	$(SIMULATOR) run --shapes --seeds $(SEEDS) $(ARGS)
 	$(SIMULATOR) run --outages --seeds $(SEEDS) $(ARGS)
+	$(SIMULATOR) run --sites --seeds $(SEEDS) $(ARGS)
 	$(SIMULATOR) run --drills --seeds $(SEEDS) $(ARGS)
 
 sim-mutants: stormo-sim-with-mutants

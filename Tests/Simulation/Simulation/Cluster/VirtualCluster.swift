@@ -98,21 +98,14 @@ package final class VirtualCluster {
     // Channels of clients have this bit and the client's number; those of nodes say who asks and in which run.
     private static let clientBit: UInt64 = 1 << 63
 
-    /// A cluster of nodes, at most 63, that all start at once. The first `initial members` of them found it, all when it is nil.
-    /// `seed` decides what the network does, `limits` bound every node, `names` replace n1, n2 and so on. Nodes take `zones` in turn.
-    package init(
-        count: Int, initialMembers: Int? = nil, seed: UInt64 = 1, limits: CoreLimits = CoreLimits(),
-        names: [String]? = nil, zones: Int = 1, uncompactedNode: Int? = nil
-    ) {
-        self.uncompactedNode = uncompactedNode
+    /// At most 63 nodes start at once, and the first `initialMembers` of them found the cluster. `seed` decides what the network does.
+    init(_ nodes: [VirtualNode], initialMembers: Int, seed: UInt64, limits: CoreLimits, uncompactedNode: Int? = nil) {
+        (virtualNodes, self.uncompactedNode) = (nodes, uncompactedNode)
         network = SplitMix64(seed: seed)
         entropy = SplitMix64(seed: ~seed)
         var limits = limits
-        limits.bootstrapExpect = initialMembers ?? count
+        limits.bootstrapExpect = initialMembers
         self.limits = limits
-        virtualNodes = (1...count).map {
-            VirtualNode(id: NodeID(UInt64($0)), name: names?[$0 - 1], zone: zones > 1 ? "z\($0 % zones)" : "")
-        }
         for index in virtualNodes.indices { boot(index) }
     }
 

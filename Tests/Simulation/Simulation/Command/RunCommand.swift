@@ -23,6 +23,7 @@ struct RunCommand: AsyncParsableCommand {
     @Flag(help: "A queue and its topic go through restores, unclean elections and late retries.") var recoveries = false
     @Flag(help: "The ring grows and shrinks, and a topic is altered.") var shapes = false
     @Flag(help: "Five to twelve nodes lose some nodes or links.") var outages = false
+    @Flag(help: "A zone is cut off, lost and replaced.") var sites = false
     @Flag(help: "Scripts let a cluster age, slow its disks and move its promises.") var drills = false
     @OptionGroup var reduction: ReductionOptions
     @Option(help: "Scenarios at a time.") var jobs = Processors.count
@@ -56,6 +57,7 @@ struct RunCommand: AsyncParsableCommand {
         if recoveries { return .recoveries }
         if shapes { return .shapes }
         if outages { return .outages }
+        if sites { return .sites }
         if drills { return .drills }
         if timers { return .timers }
         return logs ? .logs : groups ? .groups : queues ? .queues : transactions ? .transactions : .registers

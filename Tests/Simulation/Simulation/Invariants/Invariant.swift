@@ -15,7 +15,7 @@ enum Invariants {
     static func all(_ workload: Workload) -> [any Invariant] {
         switch workload {
         case .registers, .queues: ofRegisters()
-        case .logs, .transactions, .backups, .timers, .retries, .names, .claims, .recoveries, .shapes, .outages,
+        case .logs, .transactions, .backups, .timers, .retries, .names, .claims, .recoveries, .shapes, .outages, .sites,
             .drills:
             ofRegisters() + ofLogs()
         // It runs no nodes, but only their clocks, which `ClockCluster` checks at every step.

@@ -102,6 +102,7 @@ package final class Simulator: ClusterObserver, ClusterDriver {
             case .claims: RetryRun(seed: seed, isTracing: isTracing).runClaims()
             case .shapes: ShapeRun(seed: seed, isTracing: isTracing).run()
             case .outages: OutageRun(seed: seed).run(isTracing: isTracing)
+            case .sites: SiteRun(seed: seed).run()
             case .recoveries: RecoveryRun(seed: seed, isTracing: isTracing).run()
             case .timers: TimerRun(seed: seed, isTracing: isTracing).run()
             case .drills: ClusterDrill(seed: seed).run()

@@ -15,12 +15,13 @@ package enum Mutant: CaseIterable, Sendable {
     case claim(ClaimMutation)
     case link(LinkMutation)
     case gossip(GossipMutation)
+    case site(SiteMutation)
 
     package static let allCases: [Mutant] =
         Mutation.allCases.map(node) + QueueMutation.allCases.map(queue) + TransactionMutation.allCases.map(transaction)
         + TimerMutation.allCases.map(timer) + RetryMutation.allCases.map(retry)
         + RecoveryMutation.allCases.map(recovery) + ClaimMutation.allCases.map(claim) + LinkMutation.allCases.map(link)
-        + GossipMutation.allCases.map(gossip)
+        + GossipMutation.allCases.map(gossip) + SiteMutation.allCases.map(site)
 
     package var name: String {
         switch self {
@@ -32,6 +33,7 @@ package enum Mutant: CaseIterable, Sendable {
         case .recovery(let mutation): mutation.rawValue
         case .link(let mutation): mutation.rawValue
         case .gossip(let mutation): mutation.rawValue
+        case .site(let mutation): mutation.rawValue
         case .claim(let mutation): mutation.rawValue
         }
     }

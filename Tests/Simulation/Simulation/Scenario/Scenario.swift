@@ -62,6 +62,7 @@ package struct Scenario: Sendable {
         self.workload = workload
         switch workload {
         case .registers, .groups, .queues, .timers, .clocks, .retries, .names, .claims, .recoveries, .shapes, .outages,
+            .sites,
             .drills:
             drawCluster()
         case .logs, .transactions, .backups: drawLogCluster()
@@ -81,7 +82,7 @@ package struct Scenario: Sendable {
         skewMs = drawnSkews()
         switch workload {
         case .registers: drawClients()
-        case .timers, .clocks, .retries, .names, .claims, .recoveries, .shapes, .outages, .drills: break
+        case .timers, .clocks, .retries, .names, .claims, .recoveries, .shapes, .outages, .sites, .drills: break
         case .logs, .backups:
             drawLogClients()
             drawLostTail()

@@ -31,6 +31,8 @@ package enum Workload: CaseIterable, Sendable {
     case shapes
     /// Stopped nodes and cut links among many nodes. `OutageRun` takes only the seed from the scenario.
     case outages
+    /// A zone that is lost and replaced. `SiteRun` takes only the seed from the scenario.
+    case sites
     /// Scripts of ageing, unequal disks and moving promises. `ClusterDrill` takes only the seed from the scenario.
     case drills
 
@@ -46,6 +48,7 @@ package enum Workload: CaseIterable, Sendable {
             self = .names
         case .retry: self = .retries
         case .link, .gossip: self = .outages
+        case .site: self = .sites
         case .claim: self = .claims
         case .recovery(.minimumNeverRises), .recovery(.minimumNeverFalls), .recovery(.minimumRisesBeforeCopy),
             .recovery(.alterationUnannounced):

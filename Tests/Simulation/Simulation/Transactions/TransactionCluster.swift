@@ -7,12 +7,18 @@ package final class TransactionCluster {
     package private(set) var partition = PartitionID(topic: TopicID(0), index: 0)
     private var lastClient = 0
 
-    package init(
+    package convenience init(
         nodes: Int = 3, members: Int? = nil, seed: UInt64 = 1, limits: CoreLimits = CoreLimits(), zones: Int = 1
     ) {
-        cluster = VirtualCluster(count: nodes, initialMembers: members, seed: seed, limits: limits, zones: zones)
+        let cluster = VirtualCluster(count: nodes, initialMembers: members, seed: seed, limits: limits, zones: zones)
+        self.init(cluster, features: [.rollback, .transactions])
+    }
+
+    /// The nodes of `cluster` have just started.
+    init(_ cluster: VirtualCluster, features: ProtocolFeatures) {
+        self.cluster = cluster
         InvariantMonitor.current?.watch(cluster)
-        cluster.features = [.rollback, .transactions]
+        cluster.features = features
         cluster.run(forMs: 5_000) { cluster.virtualNodes.allSatisfy { $0.node?.ring != nil } }
         let topic = CreateTopic(name: "t", configuration: TopicConfiguration(partitions: 1))
         if case .topics(let made)? = ask(.createTopic(topic)), let id = made.topics.first?.id {
