@@ -520,6 +520,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
                 return connection.close(.local("a \(frame.message.type) on a control connection"))
             }
             clocks.hear(connection.peer.id, stamp: frame.header.time, at: SystemClock.now)
+            inbound.recordGossip(from: connection.peer)
             return gossip(.received(from: connection.peer.id, bytes: bytes))
         }
         let peer = connection.peer.id
@@ -529,7 +530,9 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
             switch clock.receive(frame, on: connection) {
             case .otherFrame: break
             case .unrequested: return
-            case .timed(let roundTripMs): return handle(.roundTrip(to: peer, ms: roundTripMs))
+            case .timed(let roundTripMs):
+                inbound.recordResponse(from: connection.peer, nowMs: SystemClock.monotonicMs)
+                return handle(.roundTrip(to: peer, ms: roundTripMs))
             }
             observer.begin(answerOf: peer, frame.header.requestID, for: core.client(of: frame.header.requestID))
             core.handle(.answer(from: peer, frame.header, frame.message), at: updateTime())

@@ -134,7 +134,10 @@ package struct Availability: Sendable {
     package func state(of partition: PartitionInfo, in topic: TopicInfo) -> PartitionState {
         // An election and a smaller in-sync set both need a write of the partition's register.
         let register = PartitionConfiguration.key(PartitionID(topic: topic.id, index: partition.index))
-        let canChange = partition.inSync.contains { nodes[$0] != .down && serves(register, .coordinate, from: $0) }
+        let canChange = partition.inSync.contains {
+            nodes[$0] != .down && (partition.inSync.count == 1 || nodes.isReached($0))
+                && serves(register, .coordinate, from: $0)
+        }
         guard partition.extent != nil else {
             let (primary, isLate) = (nodes[partition.primary], answers.lateNodes.contains(partition.primary))
             if primary == .unknown || primary != .down && isLate { return .unknown }

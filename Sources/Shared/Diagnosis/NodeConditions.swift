@@ -96,6 +96,11 @@ package struct NodeConditions: Sendable {
     /// Whether some nodes that are up do not reach each other.
     package var hasCuts: Bool { unreached.values.contains { !$0.isEmpty } }
 
+    /// Whether any other node reaches this one. Otherwise it leads no partition that has followers.
+    func isReached(_ node: NodeID) -> Bool {
+        conditions.keys.contains { $0 != node && unreached[$0]?.contains(node) != true }
+    }
+
     /// How many of the nodes meet a need, and are reached by `coordinator`. A follower also has to reach its primary.
     func count(_ nodes: [NodeID], meeting need: Need, from coordinator: NodeID) -> Int {
         nodes.count { node in

@@ -54,6 +54,26 @@ import WireTransport
         #expect(seconds.isEmpty && !watch.isUnreached)
     }
 
+    /// The watch of a node with connections in both directions, after a minute in which its peer has done this each second.
+    private func watch(responds: (UInt64) -> Bool, gossips: (UInt64) -> Bool) -> InboundWatch {
+        var watch = InboundWatch(own: Self.identity(3))
+        let peer = Self.identity(1)
+        for isOutgoing in [true, false] { watch.count(peer, isOutgoing: isOutgoing, isOpen: true) }
+        for second in UInt64(0)...60 {
+            if gossips(second) { watch.recordGossip(from: peer) }
+            if responds(second) { watch.recordResponse(from: peer, nowMs: second * 1_000) }
+            _ = watch.warning(nowMs: second * 1_000)
+        }
+        return watch
+    }
+
+    @Test func `a port that closes under open connections is noticed, and frozen peers are not taken for one`() {
+        #expect(watch(responds: { _ in true }, gossips: { $0 < 50 }).isUnreached)
+        #expect(!watch(responds: { _ in true }, gossips: { $0 < 40 || $0 == 60 }).isUnreached)
+        #expect(!watch(responds: { _ in true }, gossips: { $0 % 5 == 0 && $0 < 60 }).isUnreached)
+        #expect(!watch(responds: { $0 <= 10 }, gossips: { $0 < 10 }).isUnreached)
+    }
+
     // MARK: The other nodes
 
     /// Returns the reason that a tool finds at 20 s in the report about n3.

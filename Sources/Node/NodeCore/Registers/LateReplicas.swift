@@ -4,7 +4,8 @@ import Wire
 extension NodeContext {
     /// The bits of the replicas that have not responded, although they have had the time or gossip suspects them.
     func lateReplicas(of operation: Operation) -> UInt64 {
-        let doubted = operation.overdue | operation.replicaSet.bits(peers.suspects.contains)
+        // A node that gets no gossip suspects all others.
+        let doubted = operation.overdue | (peers.isUnreached ? 0 : operation.replicaSet.bits(peers.suspects.contains))
         // It is queued, or pauses between two rounds.
         guard operation.asked != 0 else { return doubted }
         return hasWaited(operation) ? operation.outstanding : operation.outstanding & doubted
