@@ -113,6 +113,7 @@ import Wire
             "scanItemsMax": 0...UInt64(WireLimits.scanItemsMax), "scanBytesMax": 0...UInt64(WireLimits.scanBytesMax),
             "producersMax": 0...UInt64(WireLimits.producersMax),
             "partitionsMax": 1...UInt64(WireLimits.partitionsMax), "nameBytesMax": 0...UInt64(WireLimits.nameBytesMax),
+            "nodeListBytesMax": 0...UInt64(WireLimits.nodeListBytesMax),
             "detailBytesMax": 0...UInt64(WireLimits.detailBytesMax),
             "listItemsMax": 0...UInt64(WireLimits.listItemsMax), "ttlMsRange": WireLimits.ttlMsRange,
             "leaseMsRange": WireLimits.leaseMsRange, "fetchWaitMsMax": 0...UInt64(Fetch.waitMsMax),
