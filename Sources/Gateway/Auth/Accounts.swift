@@ -437,8 +437,9 @@ extension Accounts {
     ) async throws -> Value {
         var result = Result<Value, AccountError>.failure(.unreadable)
         try await keys.update(key) { present in
-            guard var accounts = present.map({ Accounts($0.value) }) ?? Accounts() else { return .keep }
+            // Every attempt sets the result, because an earlier one that lost a conflict has stored nothing.
             do throws(AccountError) {
+                var accounts = try Accounts(stored: present?.value)
                 result = .success(try change(&accounts))
                 let bytes = accounts.bytes
                 guard bytes.count <= WireLimits.valueBytesMax else { throw .tooLarge }

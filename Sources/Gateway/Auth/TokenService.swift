@@ -72,10 +72,7 @@ actor TokenService {
             // Concurrent requests go by the last result.
             remembered[text]?.atMs = nowMs
         }
-        guard SessionToken.hasForm(text) else { return nil }
-        let keys = try await signingKeys()
-        guard let token = keys.compactMap({ SessionToken(text, signedWith: $0) }).first, token.expires > nowSeconds
-        else {
+        guard let token = try await verified(text, nowSeconds: nowSeconds) else {
             remembered[text] = nil
             return nil
         }
@@ -88,17 +85,35 @@ actor TokenService {
             }
         }
         let isEnded = isStored || remembered[text]?.isEnded == true
-        if remembered.count >= rememberedMax, remembered[text] == nil { remembered.removeAll(keepingCapacity: true) }
-        remembered[text] = Checked(token: token, isEnded: isEnded, atMs: SystemClock.monotonicMs)
+        remember(token, as: text, isEnded: isEnded)
         return isEnded ? nil : token
     }
 
-    /// Ends a session at every gateway. Any other text is ignored.
+    /// Ends a session at every gateway, and throws unless the sign-out is stored. Any other text is ignored.
+    ///
+    /// A session that ``session(in:now:)`` refuses during an outage is valid again afterwards, so only the signature decides here.
     func end(_ text: String, now: Date = Date()) async throws(ClientError) {
-        guard let token = try await session(in: text, now: now) else { return }
-        let leftMs = UInt64(clamping: token.expires - Int64(now.timeIntervalSince1970)) * 1_000
-        try await store.end(Self.digest(text), forMs: leftMs + Self.endMarginMs)
-        remembered[text]?.isEnded = true
+        let nowSeconds = Int64(now.timeIntervalSince1970)
+        guard remembered[text]?.isEnded != true, let token = try await verified(text, nowSeconds: nowSeconds)
+        else { return }
+        // A repeated sign-out needs no write, which full disks would refuse.
+        if (try? await store.isEnded(Self.digest(text))) != true {
+            let leftMs = UInt64(clamping: token.expires - nowSeconds) * 1_000
+            try await store.end(Self.digest(text), forMs: leftMs + Self.endMarginMs)
+        }
+        remember(token, as: text, isEnded: true)
+    }
+
+    /// Returns the token if an accepted key has signed it and it has not expired. It may be signed out.
+    private func verified(_ text: String, nowSeconds: Int64) async throws(ClientError) -> SessionToken? {
+        guard SessionToken.hasForm(text) else { return nil }
+        let token = try await signingKeys().compactMap { SessionToken(text, signedWith: $0) }.first
+        return token.flatMap { $0.expires > nowSeconds ? $0 : nil }
+    }
+
+    private func remember(_ token: SessionToken, as text: String, isEnded: Bool) {
+        if remembered.count >= rememberedMax, remembered[text] == nil { remembered.removeAll(keepingCapacity: true) }
+        remembered[text] = Checked(token: token, isEnded: isEnded, atMs: SystemClock.monotonicMs)
     }
 
     /// Of the signed part only, because base 64 can spell one signature in several ways.

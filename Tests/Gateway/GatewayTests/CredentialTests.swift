@@ -18,6 +18,8 @@ final class SessionsInMemory: SessionStore {
     /// Whether no read finds a quorum, although gossip reports no lost key.
     let isCut = Mutex(false)
     let hasMostNodes = Mutex(true)
+    /// Whether the disks are full, so that only reads succeed.
+    let isFull = Mutex(false)
     private let ended = Mutex<Set<String>>([])
 
     init(key: UInt8 = 1) { stored = [UInt8](repeating: key, count: 32) }
@@ -36,7 +38,12 @@ final class SessionsInMemory: SessionStore {
     var isLackOfQuorumLocal: Bool { hasMostNodes.withLock { $0 } }
 
     func isOutOfReach(_ digest: String) -> Bool { lostDigits.withLock { $0.contains(digest.prefix(1)) } }
-    func end(_ digest: String, forMs: UInt64) { ended.withLock { _ = $0.insert(digest) } }
+
+    func end(_ digest: String, forMs: UInt64) throws(ClientError) {
+        _ = try isEnded(digest)
+        if isFull.withLock({ $0 }) { throw .refused(.readOnly, "full") }
+        ended.withLock { _ = $0.insert(digest) }
+    }
 }
 
 /// Sessions, rotations, the routes for accounts, and the limits of teams.
