@@ -33,7 +33,9 @@ struct FileOfferTests {
             } catch { refusal = "\(error)" }
             guard found == nil else { break }
             let offer: String = try #require(offers("--columns", in: refusal).first, "\(refusal)")
-            flags[.columns] = offer
+            // Only the user knows which column has the weight.
+            let weight = layout.contains("net") ? "it's, net" : layout.hasPrefix("p") ? "r" : "e"
+            flags[.columns] = offer.replacing("weight_kg=NAME", with: "weight_kg=\(weight)")
         }
         #expect(!flags.isEmpty && found?.weightKg == 0.5)
         #expect(found?.origin.latitude == 41.9051 && found?.destination.longitude == 12.5003)
@@ -51,6 +53,18 @@ struct FileOfferTests {
             let found = try orders.imported(orders.file(text, flags)).orders.first?.demand
             #expect(found?.origin.latitude == 41.9051 && found?.destination.longitude == 12.5003)
         }
+    }
+
+    @Test(arguments: ["lat,lon", "delivery_lat,delivery_lng"])
+    func `a list of stops is offered the flag of the origin, and no guess of its weight`(place: String) throws {
+        let text = "id,\(place),demand_kg,deadline_min\n1,41.8847,12.4973,2,150\n2,41.8884,12.5026,3,180\n"
+        let refusal = "\(try #require(#expect(throws: (any Error).self) { try orders.file(text) }))"
+        let offer = try #require(offers("--columns", in: refusal).first)
+        #expect(refusal.contains("--origin LATITUDE,LONGITUDE") && offer.hasSuffix("weight_kg=NAME"), "\(refusal)")
+        let flags: OrderFormatTests.Flags = [
+            .origin: "41.9,12.47", .columns: offer.replacing("NAME", with: "demand_kg"),
+        ]
+        #expect(try orders.imported(orders.file(text, flags)).orders.map(\.demand.weightKg) == [2, 3])
     }
 
     @Test func `a row's own origin goes before the flag`() throws {

@@ -10,7 +10,7 @@ struct ColumnGuess {
 
     /// `FIELD=COLUMN` for each field, with the placeholder `NAME` where no column fits.
     let pairs: [String]
-    /// Whether each row has one place. It is offered as the destination, and the origin needs its flag.
+    /// Whether no columns are left for the origin, which then needs its flag. A row's only place is offered as the destination.
     let hasOnePlace: Bool
 
     init(_ missing: [OrderField], in table: Table, beside chosen: [OrderField: [TableColumn]], origin: GeoPoint?) {
@@ -28,24 +28,21 @@ struct ColumnGuess {
             let fitting = free.filter { column in
                 Self.fits(field, column) && known.map { abs(Self.numbers(in: column)[0] - $0) < 1 } != false
             }
-            // Whole numbers may be ids or quantities, and ids usually come first.
             let column =
-                field == .weight
-                ? fitting.first { $0.wholeRange == nil } ?? fitting.last
-                : fitting.first {
+                fitting.first {
                     OrderLabel($0.name)?.bareCoordinate.map { [field, Self.counterpart(of: field)].contains($0) }
                         == true
                 } ?? fitting.first
             free.removeAll { $0.index == column?.index }
             found[field] = column
         }
-        hasOnePlace =
-            (Self.origin + Self.destination).allSatisfy(fields.contains) && Self.origin.allSatisfy { found[$0] != nil }
-            && Self.destination.contains { found[$0] == nil }
-        if hasOnePlace {
-            fields.removeAll(where: Self.origin.contains)
-            for (from, to) in zip(Self.origin, Self.destination) { found[to] = found[from] }
+        if (Self.origin + Self.destination).allSatisfy(fields.contains), Self.origin.allSatisfy({ found[$0] != nil }),
+            Self.destination.contains(where: { found[$0] == nil })
+        {
+            for (from, to) in zip(Self.origin, Self.destination) { (found[to], found[from]) = (found[from], nil) }
         }
+        hasOnePlace = Self.origin.allSatisfy { fields.contains($0) && found[$0] == nil }
+        if hasOnePlace { fields.removeAll(where: Self.origin.contains) }
         pairs = fields.map { "\($0.rawValue)=\(found[$0]?.name ?? "NAME")" }
     }
 
@@ -64,9 +61,8 @@ struct ColumnGuess {
             return column.numbers == 0 && column.values.allSatisfy { OrderTable.place(inCell: $0)?.isValid == true }
         }
         let numbers = numbers(in: column)
-        guard numbers.count == column.values.count else { return false }
-        // Brackets may name a unit that would be misread as kilograms.
-        if field == .weight { return numbers.allSatisfy { $0 > 0 } && !column.name.contains { "([".contains($0) } }
+        // Any positive numbers could be weights, so their values show nothing.
+        guard numbers.count == column.values.count, field != .weight else { return false }
         let degreesMax = [.originLat, .destinationLat].contains(field) ? 90.0 : 180
         // The places of one city lie within a degree, and need more than one decimal.
         return numbers.allSatisfy { abs($0) <= degreesMax && abs($0 - numbers[0]) < 1 }

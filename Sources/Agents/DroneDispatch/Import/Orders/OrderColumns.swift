@@ -34,8 +34,10 @@ struct OrderColumns: Sendable {
         let missing = (places + (options.weightKg == nil ? [.weight] : [])).filter { self[$0].isEmpty }
         guard !missing.isEmpty else { return }
         let guess = ColumnGuess(missing, in: table, beside: chosen, origin: options.origin)
-        let offer =
-            options.offer(guess.pairs) + (guess.hasOnePlace ? " \(options.flag(.origin)) LATITUDE,LONGITUDE" : "")
+        let depot = "\(options.flag(.origin)) LATITUDE,LONGITUDE"
+        let flags = (guess.pairs.isEmpty ? [] : [options.offer(guess.pairs)]) + (guess.hasOnePlace ? [depot] : [])
+        let lacksOrigin = !guess.hasOnePlace && [.originLat, .originLon].allSatisfy(missing.contains)
+        let offer = flags.joined(separator: " ") + (lacksOrigin ? ", or give all orders one origin with \(depot)" : "")
         let weight =
             missing.last == .weight
             ? ", or give all orders one weight in kg with \(options.flag(.weight))" : ""
