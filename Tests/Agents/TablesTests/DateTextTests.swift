@@ -15,12 +15,14 @@ struct DateTextTests {
         "16 novembre 2026 8h15",
         "Monday, November 16, 2026 at 8:15\u{202F}AM", "16 de noviembre de 2026, 8:15 a. m.", "202611160815",
         "20261116 0815", "20261116T081500", "20261116081500", "08:15 16/11/2026", "16. 11. 2026 8:15",
+        "16 11 2026 08:15", "2026 11 16 8:15",
     ])
     func everySpellingIsTheSameTime(_ text: String) { #expect(localMs(text) == Self.morning) }
 
     @Test(arguments: [
         "", "noon", "1.8.0", "2026", "12.50", "1.234,5", "31/02/2026", "20261301", "2026120108", "16/11/2026 24:15",
-        "16/11/2026 13:05 AM", "16/11/2026 08:61", "16/11/2026 08:15 IST", "March",
+        "16/11/2026 13:05 AM", "16/11/2026 08:61", "16/11/2026 08:15 IST", "March", "1 234 567", "16 11 26", "2026 11",
+        "1 01 9999",
     ])
     func otherTextsAreNoDates(_ text: String) { #expect(DateText(text) == nil) }
 

@@ -68,6 +68,7 @@ struct DateScanner {
             else { return nil }
             return valid(DateText.Day(year: year.value, numbers: [month.value, day.value]))
         }
+        if peek == UInt8(ascii: " ") { return spacedDay(after: first) }
         guard let mark = peek, "-/.".utf8.contains(mark) else { return nil }
         position += 1
         let hasPoints = mark == UInt8(ascii: ".")
@@ -89,6 +90,16 @@ struct DateScanner {
         guard first.digits <= 2, let year = Self.year(third) else { return nil }
         return valid(
             DateText.Day(year: year, numbers: [first.value, second.value], isOrderOpen: true, hasPoints: hasPoints))
+    }
+
+    /// `1 01 2021` or `2021 01 01`. A whole year tells it from other numbers that stand side by side.
+    private mutating func spacedDay(after first: Number) -> DateText.Day? {
+        guard skipAll(" "), let second = number(), second.digits <= 2, skipAll(" "), let third = number(),
+            case (let year, let other) = first.digits == 4 ? (first, third) : (third, first),
+            (1990...2100).contains(year.value), other.digits <= 2
+        else { return nil }
+        let numbers: SIMD2<Int> = first.digits == 4 ? [second.value, third.value] : [first.value, second.value]
+        return valid(DateText.Day(year: year.value, numbers: numbers, isOrderOpen: first.digits != 4))
     }
 
     /// `16 Nov 2026`, `16-nov-26`, `Monday, November 16, 2026` or `November 2026`.
