@@ -35,3 +35,7 @@ node:
 gateway:
   # For other hosts: 0.0.0.0:8080, which speaks HTTPS.
   listen: 127.0.0.1:8080
+
+# If you monitor a building, give its time zone on every host. Without one, its days and prices are in UTC.
+# energy:
+#   time-zone: Europe/Rome

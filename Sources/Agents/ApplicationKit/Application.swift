@@ -18,6 +18,8 @@ package protocol Application: Sendable {
     static var pages: [Page] { get }
     /// The kinds of resource that its routes declare, which grants can then name.
     static var resourceKinds: [ResourceKind] { get }
+    /// The setting of the time zone of its days, which a new directory of `stormo up` takes from the host.
+    static var timeZone: Setting<String>? { get }
     /// All its settings, in the order of the reference. They stand in a section of its own.
     static var settings: [SettingDefinition] { get }
     /// Those of its settings that a gateway takes.
@@ -36,6 +38,8 @@ extension Application {
     package static var benchmarks: [any ParsableCommand.Type] { [] }
     /// An application has no kinds of its own unless it lists some.
     package static var resourceKinds: [ResourceKind] { [] }
+    /// An application has no time zone unless it names a setting.
+    package static var timeZone: Setting<String>? { nil }
 
     /// The folder `Web` of the target that declares the application; nil when it is not beside the program.
     package static var webDirectory: String? {

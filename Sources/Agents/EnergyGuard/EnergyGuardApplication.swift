@@ -21,6 +21,9 @@ package enum EnergyGuardApplication: Application {
     /// What gateways and agents share, and the token of alerts from other systems.
     package static let gatewaySettings = EnergyGuardSettings.shared + [EnergyGuardSettings.broadcastToken.definition]
 
+    /// The building's time zone.
+    package static let timeZone: Setting<String>? = EnergyGuardSettings.timeZone
+
     /// What it adds to a gateway: `/readings`, `/floors`, `/notifications`, the charts.
     package static func gatewayExtension(
         _ gateway: GatewayContext, _ settings: ResolvedSettings

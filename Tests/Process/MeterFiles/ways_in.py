@@ -1,6 +1,6 @@
 """Sends every sample through each way in, without flags and in a zone other than UTC: ways_in.py PROGRAM PORT
 
-Only the cluster has the zone in its environment. The page sends what `POST /imports` gets here.
+Only the cluster has the zone, which it takes from its host. The page sends what `POST /imports` gets here.
 """
 
 import json
@@ -128,7 +128,7 @@ def check_flag_and_unknown_zone(programs):
 def main():
     program, port = sys.argv[1:]
     with tempfile.TemporaryDirectory() as name, Programs(program, Path(name)) as programs:
-        programs.start("up", "up", "--apps", "energy", "--http", port, ADMIN_TOKEN=TOKEN, STORMO_ENERGY_TIME_ZONE=ZONE)
+        programs.start("up", "up", "--apps", "energy", "--http", port, ADMIN_TOKEN=TOKEN, TZ=ZONE)
         gateway = Gateway(port, TOKEN)
         assert gateway.get("/kv/energy:time-zone")["value"] == {"name": ZONE}
         assert gateway.get("/session")["demo"]

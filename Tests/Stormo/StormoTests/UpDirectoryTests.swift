@@ -25,6 +25,34 @@ import Testing
         #expect(try directory.state() == state)
     }
 
+    private func zone(isNew: Bool = false, given: String? = nil, host: String? = "Asia/Tokyo") throws -> String? {
+        try UpZone(in: directory, isNew: isNew, given: given, host: host).name
+    }
+
+    @Test func `a new directory keeps the host's zone until another is given`() throws {
+        #expect(try zone(isNew: true, host: "Europe/Rome") == "Europe/Rome")
+        #expect(try zone() == "Europe/Rome")
+        #expect(try zone(given: "Europe/Nowhere") == "Europe/Nowhere" && zone() == "Europe/Rome")
+        #expect(try zone(given: "UTC") == "UTC" && zone() == "UTC")
+    }
+
+    @Test func `a directory that began without a zone does not take the host's`() throws {
+        #expect(try zone() == nil && zone(given: "Europe/Rome") == "Europe/Rome" && zone() == nil)
+        #expect(try zone(isNew: true, host: nil) == nil && zone() == nil)
+        #expect(try zone(given: "Europe/Rome") == "Europe/Rome" && zone() == "Europe/Rome")
+    }
+
+    @Test func `the host's zone is that of TZ or of the link, and UTC is none`() throws {
+        let link = directory.path + "/localtime"
+        #expect(UpZone.ofHost(environment: [:], localtime: link) == nil)
+        try FileManager.default.createSymbolicLink(
+            atPath: link, withDestinationPath: "../usr/share/zoneinfo/Europe/Rome")
+        let zones = [nil, ":" + link, ":Asia/Tokyo", "Etc/UTC", "", "CET-1CEST"].map {
+            UpZone.ofHost(environment: $0.map { ["TZ": $0] } ?? [:], localtime: link)
+        }
+        #expect(zones == ["Europe/Rome", "Europe/Rome", "Asia/Tokyo", nil, nil, nil])
+    }
+
     @Test func `a file of another kind is refused`() throws {
         _ = try Files.create(directory.statePath, with: Array("{}".utf8), mode: 0o644)
         #expect {

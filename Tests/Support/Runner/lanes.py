@@ -53,7 +53,7 @@ class Run:
         environment = {name: value.replace("{folder}", str(self._folder)) for name, value in job.environment.items()}
         with (self._folder / "output").open("wb") as log:
             self._process = subprocess.Popen(
-                [*WITH_LIFELINE, *WITH_SIGNALS, *launcher, *command], env=environment | {"TMPDIR": str(self._folder)},
+                [*WITH_LIFELINE, *WITH_SIGNALS, *launcher, *command], env=environment | {"TMPDIR": str(self._folder), "TZ": "UTC"},
                 stdin=subprocess.DEVNULL, stdout=log, stderr=subprocess.STDOUT, start_new_session=True,
             )
 

@@ -97,6 +97,7 @@ struct UpCommand: AsyncParsableCommand, ServiceCommand {
         }
         let trustedProxies = GatewaySettings.trustedProxies.definition.variable
         if balancer != nil, environment[trustedProxies] == nil { environment[trustedProxies] = "127.0.0.1" }
+        let zoneLine = try applyZone(settings, in: directory, isNew: earlier == nil, to: &environment)
         for child in plan.children { directory.rotateLog(child.name) }
 
         let files = CredentialFiles(settings, defaultSecretPath: directory.secretPath)
@@ -115,6 +116,7 @@ struct UpCommand: AsyncParsableCommand, ServiceCommand {
             client: StormoClient(configuration: configuration, logger: logger),
             administrator: hasOwnAccount || state.gatewayPorts.isEmpty ? nil : FirstAdministrator())
         announce(plan, directory, isFirst: earlier == nil, makesToken: makesToken)
+        if let zoneLine { Console.line(zoneLine) }
         let policy = RestartPolicy(
             pauseMs: try settings.value(UpSettings.restartPause),
             pauseMaxMs: try settings.value(UpSettings.restartPauseMax))
@@ -125,6 +127,21 @@ struct UpCommand: AsyncParsableCommand, ServiceCommand {
                 ? "stopped; the data is in \(directory.path)"
                 : "stopped after a failure; logs are in \(directory.logsPath)")
         if code != 0 { throw ExitCode(code) }
+    }
+
+    /// Gives the children the directory's time zone. Returns the line that shows it, unless its application does not run.
+    private func applyZone(
+        _ settings: ResolvedSettings, in directory: UpDirectory, isNew: Bool, to environment: inout [String: String]
+    ) throws -> String? {
+        guard let application = Applications.all.first(where: { $0.timeZone != nil }),
+            let setting = application.timeZone
+        else { return nil }
+        let given = settings.isGiven(setting.definition) ? try settings.value(setting) : nil
+        let zone = try UpZone(in: directory, isNew: isNew, given: given, host: UpZone.ofHost(environment: environment))
+        if let name = zone.name { environment[setting.definition.variable] = name }
+        guard try settings.value(UpSettings.apps).contains(application.name) else { return nil }
+        return
+            "  zone      \(zone.name ?? "UTC"), for the days and prices of \(application.name); --time-zone changes it"
     }
 
     private func announce(_ plan: UpPlan, _ directory: UpDirectory, isFirst: Bool, makesToken: Bool) {

@@ -10,6 +10,8 @@ extension UpDirectory {
     var adminTokenPath: String { "\(path)/admin-token" }
     /// The configuration of the load balancer.
     var balancerPath: String { "\(path)/haproxy.cfg" }
+    /// See ``UpZone``.
+    var zonePath: String { "\(path)/time-zone" }
     /// The directory of the logs.
     var logsPath: String { "\(path)/logs" }
 
