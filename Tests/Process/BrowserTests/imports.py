@@ -181,10 +181,13 @@ def check_page(width, floor):
     with Browser(width=width) as browser:
         browser.open(f"{URL}/dashboard/energy?view=import")
         expect("whether the panel is there", lambda: "No file has been imported" in text(), True)
-        browser.evaluate(f"window.confirm = () => true; document.querySelector('.import [name=floor]').value = {floor}")
         # 03/11 may be in November or in March.
         rows = table(kw=2, days=1, time_format="%d/%m/%Y %H:%M").splitlines(keepends=True)[:-1]
         drop("<b>november.csv", "".join(rows))
+        expect("the field that is asked for", lambda: browser.evaluate("document.activeElement.name"), "floor")
+        check("whether the page names a flag", "--" in text(), False)
+        browser.evaluate(f"window.confirm = () => true; document.activeElement.value = {floor}")
+        browser.evaluate("document.activeElement.dispatchEvent(new Event('change', {bubbles: true}))")
         press("November")
         expect("whether the page asks for the zone", lambda: "Answer this before the import" in text(), True)
         check("an unanswered import", browser.evaluate("document.querySelector('.import .primary').checkVisibility()"), False)
@@ -199,6 +202,13 @@ def check_page(width, floor):
         expect_listed("corrected.csv")
         press("Undo")
         expect("the imports after an undo", lambda: imports(floor), [])
+        hours = [f"2025-11-0{3 + hour // 24}T{hour % 24:02}:00:00+01:00,{1 + hour % 2}" for hour in range(96)]
+        drop("twice.csv", "\n".join(["Start,Usage (kWh)", *hours, *(row + ".5" for row in hours[:24]), ""]))
+        press("add: about 192")
+        expect("whether the building's zone is pointed out", lambda: "The building has no time zone" in text(), True)
+        drop("one.csv", "Start,Usage (kWh)\n2025-11-03T00:00:00Z,1\n")
+        expect("the refusal of one row", lambda: "fill in “Interval length”" in text() or text(), True)
+        press("Cancel")
         check("the page's faults", [message for message in browser.messages if is_fault(message)], [])
 
 

@@ -1,6 +1,7 @@
 // What the gateway has understood of a file, or why it refuses the file.
 
 import { el } from "./dom.js";
+import { inFieldWords, LABELS } from "./energy-import-fields.js";
 import { fixed, number } from "./format.js";
 
 /** The floors of one file whose days are shown. */
@@ -22,7 +23,7 @@ export function energyText({ kwh, exported_kwh: exported }) {
 }
 
 function bullets(lines) {
-    return el("ul", {}, ...lines.map((line) => el("li", {}, sentence(line))));
+    return el("ul", {}, ...lines.map((line) => el("li", {}, sentence(inFieldWords(line)))));
 }
 
 function dayTable(floor) {
@@ -63,7 +64,7 @@ function choiceButtons(choices, choose) {
             el(
                 "button",
                 { type: "button", on: { click: () => choose(choice) } },
-                [choice.value === "true" ? choice.option : choice.value, choice.meaning].filter(Boolean).join(": "),
+                [choice.value === "true" ? LABELS[choice.option] : choice.value, choice.meaning].filter(Boolean).join(": "),
             )
         ),
     );
@@ -74,7 +75,7 @@ function questionNode({ text, choices }, choose) {
     const zone = Intl.DateTimeFormat().resolvedOptions().timeZone;
     const asksForZone = choices[0].option === "time-zone" && zone !== "UTC";
     const offered = asksForZone ? [{ option: "time-zone", value: zone, meaning: "the zone of this computer" }, ...choices] : choices;
-    return note("warn question", el("p", {}, `${text} Answer this before the import:`), choiceButtons(offered, choose));
+    return note("warn question", el("p", {}, `${inFieldWords(text)} Answer this before the import:`), choiceButtons(offered, choose));
 }
 
 /** The nodes that show the response of `POST /imports/preview`. Each answer and unused column gets a button, which calls `choose`. */
@@ -103,7 +104,7 @@ export function refusalNode(problem, choose) {
     const choices = problem.document?.choices ?? [];
     return note(
         choices.length > 0 ? "warn" : "bad",
-        el("p", {}, sentence(problem.message)),
+        el("p", {}, sentence(inFieldWords(problem.message))),
         choices.length > 0 ? choiceButtons(choices, choose) : null,
     );
 }

@@ -3,32 +3,12 @@
 import { send } from "./api.js";
 import { el } from "./dom.js";
 import { number } from "./format.js";
+import { inFieldWords, LABELS, OPTIONS, SWITCHES } from "./energy-import-fields.js";
 import { announceChange, floorLink, importList } from "./energy-import-list.js";
 import { note, previewNodes, refusalNode } from "./energy-import-preview.js";
 
 /** The gateway's limit. */
 const FILE_MIB_MAX = 64;
-
-/** The options that are worked out from the file unless they are given: name, label and an example. */
-const OPTIONS = [
-    ["time", "Time column", "Date+Time"],
-    ["energy", "Register column", "Total:Wh"],
-    ["usage", "Energy per interval", "Usage:kWh"],
-    ["mean-power", "Mean power per interval", "Demand:kW"],
-    ["power", "Power column", "P:W"],
-    ["export", "Export column", ""],
-    ["current", "Current column", ""],
-    ["voltage", "Voltage column", ""],
-    ["nominal-voltage", "Nominal voltage", "230"],
-    ["floor-column", "Floor column", ""],
-    ["unit", "Unit", "kWh"],
-    ["every", "Interval length", "15m"],
-    ["stamps", "Times mark the", "start or end"],
-    ["decimal", "Decimal mark", "point or comma"],
-    ["select", "Only the rows of", ""],
-    ["sheet", "Sheet", ""],
-    ["member", "File in the archive", ""],
-];
 
 /** The options of which one names the consumption. */
 const CONSUMPTION = ["energy", "usage", "mean-power"];
@@ -37,8 +17,8 @@ function field(label, attributes) {
     return el("label", { class: "field" }, label, el("input", { autocomplete: "off", spellcheck: "false", ...attributes }));
 }
 
-function checkbox(name, label) {
-    return el("p", {}, el("label", {}, el("input", { type: "checkbox", name, value: "true" }), ` ${label}`));
+function checkbox(name) {
+    return el("p", {}, el("label", {}, el("input", { type: "checkbox", name, value: "true" }), " ", ...SWITCHES[name]));
 }
 
 function working(text) {
@@ -50,8 +30,6 @@ export function mount(element) {
     let file = null;
     /** The import that the file corrects, or null. */
     let replaced = null;
-    /** The answers to the reader's questions that have no field, by option. */
-    const decisions = new Map();
     /** Cancels the preview in progress. */
     let previewing = null;
     let isImporting = false;
@@ -72,16 +50,16 @@ export function mount(element) {
         el(
             "div",
             { class: "import-fields" },
-            field("Floor", { name: "floor", type: "number", min: 0, step: 1 }),
-            field("Time zone of the file", { name: "time-zone", list: zones.id }),
+            field(LABELS.floor, { name: "floor", type: "number", min: 0, step: 1 }),
+            field(LABELS["time-zone"], { name: "time-zone", list: zones.id }),
             zones,
         ),
-        checkbox("override", "Replace the consumption that the floor has for this time, also that of live readings"),
+        checkbox("override"),
         el(
             "details",
             {},
             el("summary", {}, "Columns and other options"),
-            checkbox("net-phases", "Offset import against export, for a meter that counts each phase apart"),
+            ...["net-phases", "day-first", "month-first"].map(checkbox),
             el("div", { class: "import-fields" }, ...OPTIONS.map(([name, label, placeholder]) => field(label, { name, placeholder }))),
         ),
     );
@@ -103,7 +81,7 @@ export function mount(element) {
     }
 
     function forgetOptions() {
-        decisions.clear();
+        form.elements["day-first"].checked = form.elements["month-first"].checked = false;
         for (const [name] of OPTIONS) form.elements[name].value = "";
     }
 
@@ -116,7 +94,7 @@ export function mount(element) {
     }
 
     async function upload(method, path, parameters, signal) {
-        const options = { override: false, ...Object.fromEntries([...new FormData(form), ...decisions]), ...parameters };
+        const options = { override: false, ...Object.fromEntries(new FormData(form)), ...parameters };
         const given = Object.entries(options).filter(([, value]) => value !== "");
         const headers = { "Content-Type": "application/octet-stream" };
         return (await send(`${path}?${new URLSearchParams(given)}`, { method, headers, body: file, signal })).json();
@@ -125,8 +103,8 @@ export function mount(element) {
     function decide({ option, value }) {
         if (CONSUMPTION.includes(option)) { for (const name of CONSUMPTION) form.elements[name].value = ""; }
         if (option === "mean-power") form.elements.power.value = "";
-        if (form.elements[option]) form.elements[option].value = value;
-        else decisions.set(option, value);
+        if (option in SWITCHES) form.elements[option].checked = true;
+        else form.elements[option].value = value;
         preview();
     }
 
@@ -142,7 +120,10 @@ export function mount(element) {
             const summary = await upload("POST", "/imports/preview", {}, signal);
             if (!signal.aborted) show(previewNodes(summary, decide), !summary.questions?.length);
         } catch (problem) {
-            if (!signal.aborted) show([refusalNode(problem, decide)]);
+            if (signal.aborted) return;
+            if (!problem.message.includes("give --floor")) return show([refusalNode(problem, decide)]);
+            show([note("warn question", el("p", {}, `Which floor is ${file.name} of? Fill in “${LABELS.floor}”.`))]);
+            form.elements.floor.focus();
         }
     }
 
@@ -169,7 +150,7 @@ export function mount(element) {
             const { floor } = item.floors[0];
             reset(
                 note("good", el("p", {}, text, floorLink(floor, `Show floor ${floor}`))),
-                ...item.warnings.map((warning) => note("warn", warning)),
+                ...item.warnings.map((warning) => note("warn", inFieldWords(warning))),
             );
             announceChange(item);
         } catch (problem) {

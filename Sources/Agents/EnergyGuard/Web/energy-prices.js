@@ -3,11 +3,24 @@
 import { el } from "./dom.js";
 import { get, send, session } from "./api.js";
 import { rangeName } from "./energy-dates.js";
-import { labelled, statusLine } from "./energy-editor.js";
+import { explainProblem, InputError, labelled, statusLine } from "./energy-editor.js";
 import { number } from "./format.js";
 
 const units = { "": "as the file says", mwh: "per MWh", cent: "cents per kWh", kwh: "per kWh" };
 const orders = { "": "as the file shows", "day-first": "day first", "month-first": "month first" };
+
+const labels = { column: "Column", area: "Area", "time-zone": "Time zone" };
+
+/** Names the form's fields where a message of the gateway names parameters. What it quotes from the file stays. */
+function inFieldWords(message) {
+    return message.replace(
+        /"[^"]*"|(give )?\b(?:(column|area|time-zone)=NAME|unit=(mwh|cent|kwh))/g,
+        (whole, verb, name, unit) => {
+            if (name) return `${verb ? "fill in" : "the field"} “${labels[name]}”`;
+            return unit ? `${verb ? "choose " : ""}the unit “${units[unit]}”` : whole;
+        },
+    );
+}
 
 export function mount(element) {
     const select = (options) => el("select", {}, ...Object.entries(options).map(([value, text]) => el("option", { value }, text)));
@@ -23,8 +36,8 @@ export function mount(element) {
         "fieldset",
         {},
         labelled("CSV, Excel or JSON with a price for each hour or quarter of an hour", file),
-        el("div", { class: "fields" }, labelled("Column", column), labelled("Unit", unit), labelled("Dates", order)),
-        el("div", { class: "fields" }, labelled("Area", area), labelled("Time zone", zone)),
+        el("div", { class: "fields" }, labelled(labels.column, column), labelled("Unit", unit), labelled("Dates", order)),
+        el("div", { class: "fields" }, labelled(labels.area, area), labelled(labels["time-zone"], zone)),
         el("div", { class: "actions" }, message, el("button", { type: "submit", class: "primary" }, "Add the prices")),
     );
 
@@ -33,7 +46,7 @@ export function mount(element) {
         list.replaceChildren(
             ...(lines.length > 0 ? lines : ["There are no prices. Only a dynamic tariff needs them."]).map((line) => el("li", {}, line)),
         );
-        return notes.join(" ");
+        return inFieldWords(notes.join(" "));
     }
 
     async function upload() {
@@ -46,6 +59,8 @@ export function mount(element) {
             method: "PUT",
             headers: { "Content-Type": "application/octet-stream" },
             body: file.files[0],
+        }).catch((problem) => {
+            throw problem.status === 422 ? new InputError(inFieldWords(explainProblem(problem))) : problem;
         });
         document.dispatchEvent(new CustomEvent("energy-data-changed", { detail: {} }));
         return show(await response.json());
