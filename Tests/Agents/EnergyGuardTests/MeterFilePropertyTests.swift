@@ -95,7 +95,9 @@ struct MeterFilePropertyTests {
             summary.floors[0].kwh == 46.5 && summary.skipped == 2 && summary.missing[1]?.map(\.count) == [3_600_000])
         #expect(summary.warnings.joined().contains("lines 7 and 50"))
         let many = text + (0..<20).map { "2026-11-16 \($0):00,9.25\n" }.joined()
-        #expect(MeterFiles.refusal(many).contains("the same time"))
+        #expect(try MeterFiles.read(many).summary.questions.first?.text.contains("the same time") == true)
+        let most = text + (0..<40).map { "2026-11-\(16 + $0 / 24) \($0 % 24):00,9.25\n" }.joined()
+        #expect(MeterFiles.refusal(most).contains("--same-time add (about 418.0 kWh)"))
     }
 
     @Test func `labels still split rows whose times do not repeat`() throws {

@@ -103,7 +103,7 @@ struct MeterFileQuestionTests {
         name: String, guessed: Double, flag: String, right: Double
     ) throws {
         let (source, options) = (try file(name), try MeterFiles.options([:]))
-        let summary = try MeterFile(source, options: options, nowMs: MeterFiles.nowMs).summary
+        let summary = try MeterFile(source, options: options, nowMs: MeterFiles.nowMs, isPreview: true).summary
         #expect(abs(summary.floors[0].kwh - guessed) < 0.01 && summary.warnings[0].contains(flag))
         for choice in try #require(summary.questions.first).choices {
             let answered = try MeterFile(source, options: options.taking(choice), nowMs: MeterFiles.nowMs).summary

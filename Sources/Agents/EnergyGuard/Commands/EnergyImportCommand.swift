@@ -6,6 +6,7 @@ import Synchronization
 import Tables
 
 extension MeterFileOptions.Stamps: ExpressibleByArgument {}
+extension MeterFileOptions.SameTime: ExpressibleByArgument {}
 
 /// `stormo energy import`.
 struct EnergyImportCommand: AsyncParsableCommand {
@@ -62,6 +63,9 @@ struct EnergyImportCommand: AsyncParsableCommand {
     @Flag(help: "Offset import against export of the same time, for a meter that counts each phase apart.")
     var netPhases = false
 
+    @Option(help: "Whether intervals with the same time are added, or are left out as missing if their values differ.")
+    var sameTime: MeterFileOptions.SameTime?
+
     @Flag(help: "Replace the consumption that the floor has for the file's time, also that of live readings.")
     var override = false
     @OptionGroup var flags: ClientFlags
@@ -116,13 +120,16 @@ struct EnergyImportCommand: AsyncParsableCommand {
         case .sheet: sheet
         case .member: member
         case .netPhases: String(netPhases)
+        case .sameTime: sameTime?.rawValue
         }
     }
 
-    private func read(_ source: ByteSource, _ options: MeterFileOptions) throws(MeterFileRefusal) -> MeterFile {
+    private func read(_ source: ByteSource, _ options: MeterFileOptions, isPreview: Bool) throws(MeterFileRefusal)
+        -> MeterFile
+    {
         var line = LiveLine(isPatient: true)
         defer { line.clear() }
-        return try MeterFile(source, options: options, nowMs: EnergyTime.nowMs()) { share in
+        return try MeterFile(source, options: options, nowMs: EnergyTime.nowMs(), isPreview: isPreview) { share in
             line.show("reading the file: \(Int(100 * share)) %")
             return true
         }
@@ -134,7 +141,7 @@ struct EnergyImportCommand: AsyncParsableCommand {
         while true {
             let question: MeterFileQuestion
             do throws(MeterFileRefusal) {
-                let file = try read(source, options)
+                let file = try read(source, options, isPreview: true)
                 guard let first = file.summary.questions.first else {
                     if !answers.isEmpty {
                         Console.error("As flags, your answers are: \(answers.map(\.flag).joined(separator: " "))")
@@ -159,7 +166,7 @@ struct EnergyImportCommand: AsyncParsableCommand {
     private func importFile(_ source: ByteSource, _ building: CommandZone) async throws -> ImportReport {
         let options = try options(in: building.zone)
         let mayAsk = Console.isInteractive && format.output == .table && file != "-"
-        let meterFile = try mayAsk ? readAsking(source, options) : read(source, options)
+        let meterFile = try mayAsk ? readAsking(source, options) : read(source, options, isPreview: dryRun)
         for text in meterFile.summary.lines { Console.error(text) }
         var report = ImportReport(meterFile.summary)
         guard !dryRun else {
@@ -176,7 +183,8 @@ struct EnergyImportCommand: AsyncParsableCommand {
             let result = try await store.importer.run(imported, replacing: replace) { count in
                 status.withLock { $0.show("\(count) of \(total) readings published", change: nil) }
             }
-            let warnings = await store.warnings(about: result)
+            var warnings = await store.warnings(about: result)
+            if (try? await store.storedZone() == nil) == true { warnings += meterFile.summary.warningsWithoutZone }
             return (result, warnings)
         }
         for warning in warnings { Console.error("warning: \(warning)") }

@@ -35,7 +35,11 @@ final class ImportRoutes: Sendable {
     }
 
     @Sendable private func preview(_ call: Call) async throws -> Response {
-        try await withFile(of: call) { .json(try JSONDocument.encode($0.summary)) }
+        try await withFile(of: call, isPreview: true) { file in
+            var summary = file.summary
+            summary.warnings = warnings(of: file)
+            return .json(try JSONDocument.encode(summary))
+        }
     }
 
     @Sendable private func create(_ call: Call) async throws -> Response { try await store(call, replacing: nil) }
@@ -93,14 +97,20 @@ final class ImportRoutes: Sendable {
                 ImportFile(file, name: name, overrides: overrides), replacing: replaced?.id)
             var listing = energy.listing(of: result.document)
             listing?.repeated = result.isRepeated
-            listing?.warnings = await energy.warnings(about: result) + file.summary.warnings
+            listing?.warnings = await energy.warnings(about: result) + warnings(of: file)
             return .json(
                 try JSONDocument.encode(listing), status: replaced == nil && !result.isRepeated ? .created : .ok)
         }
     }
 
+    private func warnings(of file: MeterFile) -> [String] {
+        file.summary.warnings + (energy.settings.givenZone == nil ? file.summary.warningsWithoutZone : [])
+    }
+
     /// Reads the request's file on a thread of its own, checks the client's rights for its floors, and passes it to `body`.
-    private func withFile(of call: Call, floor: Int? = nil, _ body: (MeterFile) async throws -> Response) async throws
+    private func withFile(
+        of call: Call, floor: Int? = nil, isPreview: Bool = false, _ body: (MeterFile) async throws -> Response
+    ) async throws
         -> Response
     {
         let settings = energy.settings
@@ -116,7 +126,7 @@ final class ImportRoutes: Sendable {
             throw Problem.overloaded("this gateway is working on \(Self.filesMax) files already")
         }
         let file = try await NIOThreadPool.singleton.runIfActive { [options] in
-            try MeterFile(ByteSource(call.body), options: options, nowMs: EnergyTime.nowMs())
+            try MeterFile(ByteSource(call.body), options: options, nowMs: EnergyTime.nowMs(), isPreview: isPreview)
         }
         for part in file.summary.floors { try call.identity.require(.write, .floor, String(part.floor)) }
         return try await body(file)

@@ -78,7 +78,7 @@ struct FileRecorders {
 
     private func floorOfFixedFormat() throws(MeterFileRefusal) -> Int {
         guard !options.namesColumns else {
-            throw MeterFileRefusal("the file's format defines its fields: leave out the flags that name columns")
+            throw MeterFileRefusal("the file's format defines its fields: name no columns")
         }
         guard let floor = options.floor else { throw .withoutFloor }
         return floor

@@ -11,28 +11,39 @@ package struct MeterFile: Sendable {
     /// Each sheet of a workbook is tried, up to this many.
     private static let sheetsMax = 40
 
-    /// The choices of a refusal are tried on files up to this size, because each reads the file again.
+    /// Each trial of a choice reads the file again. A refusal's choices are tried on files up to this size.
     private static let verifiedBytesMax = 1 << 20
+    /// A preview tries the choices of its refusal or its questions if that reads at most this much.
+    private static let triedBytesMax = 128 << 20
 
-    package let summary: MeterFileSummary
+    package private(set) var summary: MeterFileSummary
     private let start: MeterReadings
 
     /// Reads the whole file. `progress` receives a share from 0 to 1, and returns false to cancel.
+    ///
+    /// - Parameter isPreview: whether somebody may still answer a question, so that its choices are worth the time of their totals.
     package init(
-        _ source: ByteSource, options: MeterFileOptions, nowMs: Int64, progress: (Double) -> Bool = { _ in true }
+        _ source: ByteSource, options: MeterFileOptions, nowMs: Int64, isPreview: Bool = false,
+        progress: (Double) -> Bool = { _ in true }
     ) throws(MeterFileRefusal) {
         func report(_ share: Double) throws { guard progress(share) else { throw CancellationError() } }
         do {
             let source = try Self.unpacked(source, options) { _ in try report(0) }
-            do {
-                self = try Self.read(source, options, nowMs: nowMs, progress: report)
-            } catch let refusal as MeterFileRefusal
-                where !refusal.choices.isEmpty && source.count <= Self.verifiedBytesMax
-            {
-                throw try refusal.verified { choice in
-                    try Self.read(source, options.taking(choice), nowMs: nowMs) { _ in try report(1) }.summary
-                }
+            func trial(of choice: MeterFileRefusal.Choice) throws -> MeterFileSummary {
+                try Self.read(source, options.taking(choice), nowMs: nowMs) { _ in try report(1) }.summary
             }
+            func affords(trials: Int) -> Bool { isPreview && trials * source.count <= Self.triedBytesMax }
+            var file: Self
+            do {
+                file = try Self.read(source, options, nowMs: nowMs, progress: report)
+            } catch let refusal as MeterFileRefusal
+                where source.count <= Self.verifiedBytesMax || affords(trials: refusal.choices.count)
+            {
+                throw refusal.choices.isEmpty ? refusal : try refusal.verified(by: trial)
+            }
+            let tries = affords(trials: file.summary.trialCount)
+            try file.summary.showTotals { tries ? try trial(of: $0) : nil }
+            self = file
         } catch {
             throw error is CancellationError
                 ? MeterFileRefusal("the import was cancelled") : MeterFileRefusal(wrapping: error)
@@ -53,6 +64,7 @@ package struct MeterFile: Sendable {
         summary = try MeterFileSummary(start, conversion: plan.conversion) { reading in
             try progress(Self.planned + (1 - Self.planned) * recording.share(before: reading))
         }
+        summary.isInUTC = recording.isInUTC
     }
 
     /// Returns the file in a ZIP download, and any other file as it is.

@@ -19,12 +19,19 @@ package struct MeterFileOptions: Sendable {
         case dayFirst = "day-first"
         case decimal, select, sheet, member
         case netPhases = "net-phases"
+        case sameTime = "same-time"
     }
 
     /// What the time of a row marks.
     package enum Stamps: String, CaseIterable, Sendable {
         case start
         case end
+    }
+
+    /// What becomes of rows that have the same time and different values.
+    package enum SameTime: String, CaseIterable, Sendable {
+        case add
+        case skip
     }
 
     /// The names of all options.
@@ -47,6 +54,7 @@ package struct MeterFileOptions: Sendable {
     private(set) var unit: MeterUnit?
     private(set) var everyMs: Int64?
     private(set) var stamps: Stamps?
+    private(set) var sameTime: SameTime?
     private(set) var isMonthFirst: Bool?
     private(set) var decimal: NumberText.Marks?
     private var given: [Name: String] = [:]
@@ -82,6 +90,7 @@ package struct MeterFileOptions: Sendable {
             MeterUnit(symbol: $0).flatMap { $0.quantity.isLoad ? $0 : nil }
         }
         stamps = try parse(.stamps, "start or end") { Stamps(rawValue: $0) }
+        sameTime = try parse(.sameTime, "add or skip") { SameTime(rawValue: $0) }
         decimal = try parse(.decimal, "point or comma") { NumberText.Marks(rawValue: $0) }
         everyMs = try parse(.every, "from 1s to 31d, as in 15m or 1h") { text in
             Quantity.durationMs(text, unit: "s").flatMap { (1_000...31 * 86_400_000).contains($0) ? Int64($0) : nil }

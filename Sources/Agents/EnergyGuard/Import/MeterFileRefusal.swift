@@ -4,12 +4,22 @@ import Tables
 package struct MeterFileRefusal: Error, Encodable, Equatable, Sendable, CustomStringConvertible {
     /// One way to read the file.
     package struct Choice: Encodable, Equatable, Sendable, CustomStringConvertible {
+        private enum CodingKeys: CodingKey {
+            case option, value, meaning
+        }
+
         /// One of ``MeterFileOptions/names``.
         package var option: String
         /// `true` for an option without a value.
         package var value: String
         /// What the file then says.
         package var meaning: String
+        /// Set if the meaning is to be the choice's energy.
+        private(set) var total: Total?
+
+        init(_ option: MeterFileOptions.Name, _ value: String, total: Total) {
+            (self.option, self.value, meaning, self.total) = (option.rawValue, value, "", total)
+        }
 
         init(_ option: MeterFileOptions.Name, _ value: String = "true", _ meaning: String) {
             (self.option, self.value, self.meaning) = (option.rawValue, value, meaning)
@@ -49,16 +59,21 @@ package struct MeterFileRefusal: Error, Encodable, Equatable, Sendable, CustomSt
     /// each names its own.
     func verified(by read: (Choice) throws -> MeterFileSummary) throws -> Self {
         var working: [(choice: Choice, result: String?)] = []
+        var deadEnd: String?
         for choice in choices {
             do {
-                working.append((choice, try read(choice).totals))
+                let summary = try read(choice)
+                working.append((choice.total == nil ? choice : choice.showing(kwh: summary.kwh), summary.totals))
             } catch let next as Self {
                 // A choice that replaces a flag contradicts that flag here.
                 if !next.choices.isEmpty || next.isUsageError || next.reason == reason && choice.option != "select" {
                     working.append((choice, nil))
+                } else {
+                    deadEnd = deadEnd ?? next.reason
                 }
             }
         }
+        if working.isEmpty, let deadEnd { return Self("\(reason), and no answer helps, because \(deadEnd)") }
         let differ = Set(working.compactMap(\.result)).count > 1
         return Self(
             reason,

@@ -70,6 +70,8 @@ package struct MeterFileSummary: Encodable, Sendable {
     package var unused: [MeterFileRefusal.Choice] = []
     /// Whether the energy depends on what the power did between its samples.
     var isEstimated = false
+    /// Whether the file's clock shows UTC.
+    var isInUTC = false
     /// The lines that are not readings.
     package var skipped = 0
     /// The readings whose register is missing or shows an error code.
@@ -85,8 +87,17 @@ extension MeterFileSummary {
     /// The energy of all floors in a few words.
     var totals: String {
         let exported = floors.compactMap(\.exportedKwh).reduce(0, +)
-        return "\(floors.map(\.kwh).reduce(0, +).thousandths) kWh"
+        return "\(kwh.thousandths) kWh"
             + (exported > 0 ? ", \(exported.thousandths) kWh exported" : "")
+    }
+
+    /// The further warnings for a building that has no time zone.
+    var warningsWithoutZone: [String] {
+        let text =
+            "The building has no time zone, so its days and its tariff's bands are in UTC, unlike the file's times. "
+            + "Restart the gateways and agents with the setting energy.time-zone, as in STORMO_ENERGY_TIME_ZONE=Europe/Rome. "
+            + "The file need not be imported again."
+        return isInUTC ? [] : [text]
     }
 
     /// Converts all rows once. `progress` receives the time of the latest reading.
@@ -121,7 +132,6 @@ extension MeterFileSummary {
         (understood, questions) = (readings.findings.understood, readings.findings.questions)
         warnings = questions.map(\.warning) + readings.findings.warnings + warnings
         (missing, unused) = (readings.missing, readings.findings.unused)
-        let kwh = floors.map(\.kwh).reduce(0, +)
         isEstimated = abs(readings.heldSurplusKwh) > max(0.001, Self.integrationShareMax * kwh)
         if isEstimated {
             warnings.append(

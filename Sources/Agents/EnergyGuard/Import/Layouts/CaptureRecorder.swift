@@ -63,7 +63,7 @@ struct CaptureRecorder {
             !options.namesColumns
                 || capture.mapping != nil && recorder.formats.isSubset(of: [DeviceFormat.tasmota.title])
         else {
-            throw MeterFileRefusal("the file's format defines its fields: leave out the flags that name columns")
+            throw MeterFileRefusal("the file's format defines its fields: name no columns")
         }
         guard recorder.untimed.values.allSatisfy({ $0 == 1 }) else { return nil }
         recorder.recording.findings.understood.append(

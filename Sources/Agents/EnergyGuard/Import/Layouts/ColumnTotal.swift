@@ -29,10 +29,17 @@ struct ColumnTotal: Sendable {
     /// The flag that makes the column the consumption, with its total. The rows of a register may be in either order.
     var choice: MeterFileRefusal.Choice {
         let isPower = ChannelMeaning([column.name]).quantity == .power
-        guard isPower || 10 * min(moves.rises, moves.falls) > max(moves.rises, moves.falls) else {
+        guard isPower || !isMonotonic else {
             return .init(.energy, name, "moves by \(abs(moves.net).thousandths)")
         }
         return .init(isPower ? .meanPower : .usage, name, "sums to \(sum.thousandths)")
+    }
+
+    private var isMonotonic: Bool { 10 * min(moves.rises, moves.falls) <= max(moves.rises, moves.falls) }
+
+    /// Whether the column moves one way by about this amount, perhaps in another unit.
+    func isRegister(risingBy amount: Double) -> Bool {
+        isMonotonic && [1, 1e3, 1e-3].contains { abs(abs(moves.net) * $0 - amount) <= 0.1 * amount }
     }
 
     /// Whether each row repeats the total of several rows of another column, as a day's total beside its hours does.

@@ -218,10 +218,13 @@ struct TableRecorder {
                 last.measurement(in: row, at: $0)?.value
             }
         }
-        for (value, startMs) in zip(values, slots.starts(of: values, midnightLocalMs: time.localMs, zone: times.zone)) {
-            guard let value else { continue }
+        let starts = slots.starts(of: values, midnightLocalMs: time.localMs, zone: times.zone)
+        for (index, startMs) in starts.enumerated() {
+            guard let value = values[index] else { continue }
             guard let startMs else {
-                try rejectSkippedTime(line: row.record.line, hasValues: value != 0)
+                try rejectSkippedTime(
+                    line: row.record.line, hasValues: value != 0, isBeyondDay: Int64(index) * slots.stepMs >= 86_400_000
+                )
                 continue
             }
             try recording.append(
@@ -253,10 +256,14 @@ struct TableRecorder {
         return placement?.ms
     }
 
-    private mutating func rejectSkippedTime(line: Int, hasValues: Bool) throws {
+    private mutating func rejectSkippedTime(line: Int, hasValues: Bool, isBeyondDay: Bool = false) throws {
         guard hasValues else { return }
         let reason = "it has a value at a time that its day does not have in \(times.zone.name)"
         guard !options.namesColumns else { return recording.findings.skip(line: line, reason) }
+        guard !isBeyondDay else {
+            throw MeterFileRefusal(
+                "line \(line): \(reason), so clocks go back there in the file's zone: give --time-zone")
+        }
         let hours =
             [0, 182].map { times.zone.offsetSeconds(atMs: 1_767_225_600_000 + $0 * 86_400_000) / 3_600 }.min() ?? 0
         // The names of these zones have the opposite sign.

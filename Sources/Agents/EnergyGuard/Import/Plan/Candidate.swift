@@ -7,7 +7,7 @@ struct Candidate {
     let traits: SeriesTraits
 
     var meaning: ChannelMeaning { channel.meaning }
-    var name: String { channel.name.isEmpty ? "the values" : channel.name.cited }
+    var name: String { channel.name.isEmpty ? "the table" : channel.name.cited }
     /// The unit that a flag or the file states.
     var statedUnit: MeterUnit? { channel.flag?.unit ?? meaning.unit }
 
@@ -65,18 +65,12 @@ extension [Candidate] {
     /// The channels in a sentence.
     var names: String { count > 8 ? map(\.channel.name).cited : map(\.name).joined(separator: " + ") }
 
-    /// Their energy in a few words. `unit` is that of the channels that state none.
-    func total(as form: ChannelMeaning.Form, in unit: MeterUnit? = nil) -> String {
-        let kwh = reduce(0) { $0 + $1.traits.total(as: form) / (($1.statedUnit ?? unit)?.divisor ?? 1) }
-        return "about \(kwh.thousandths) kWh"
-    }
-
     /// The choice that makes these columns the consumption in a form, with their total.
-    func choice(as form: ChannelMeaning.Form, in unit: MeterUnit? = nil) -> MeterFileRefusal.Choice {
+    func choice(as form: ChannelMeaning.Form) -> MeterFileRefusal.Choice {
         let flags: [ChannelMeaning.Form: MeterFileOptions.Name] = [
             .usage: .usage, .meanPower: .meanPower, .instantPower: .power,
         ]
-        return .init(flags[form] ?? .energy, flagValue ?? "", total(as: form, in: unit))
+        return .init(flags[form] ?? .energy, flagValue ?? "", total: .read)
     }
 
     /// The value of a flag that names these columns; nil where they are not columns.

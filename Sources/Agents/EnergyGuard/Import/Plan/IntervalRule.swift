@@ -4,10 +4,11 @@ import Wire
 
 /// Decides how long the intervals of a file are, and whether its times are their starts or their ends.
 struct IntervalRule {
-    let main: [Candidate]
+    let roles: ChannelRoles
     let recording: Recording
     let options: MeterFileOptions
 
+    private var main: [Candidate] { roles.main }
     private var traits: SeriesTraits { main.max { $0.traits.count < $1.traits.count }?.traits ?? main[0].traits }
     private var statesLengths: Bool { !traits.lengthsMs.isEmpty }
 
@@ -101,6 +102,12 @@ struct IntervalRule {
         }
     }
 
+    /// A meter that is read from midnight on gives each row the rise of its register since the row before.
+    private var hasUnusedRegister: Bool {
+        let sum = roles.energy.reduce(0) { $0 + $1.traits.sum }
+        return sum > 0 && recording.totals.contains { $0.isRegister(risingBy: sum) }
+    }
+
     /// Days may have 23 hours, and months 28 days.
     private func calendarPeriod(stepMs: Int64) -> ConsumptionPeriod? {
         let (hourMs, dayMs) = (Int64(3_600_000), CivilTime.dayMs)
@@ -137,6 +144,7 @@ struct IntervalRule {
                 return (
                     forStart[0] ? .start : .end,
                     periodMs == CivilTime.dayMs && (zone == options.zone || recording.isInUTC)
+                        && !(forStart[0] && hasUnusedRegister)
                 )
             }
             for edge in 0...1 where isOneEnough && (forStart[edge] || forEnd[edge]) {

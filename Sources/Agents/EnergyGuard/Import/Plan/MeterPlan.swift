@@ -20,6 +20,8 @@ struct MeterPlan: Sendable {
     private(set) var conversion: ReadingBuilder.Conversion
     /// Whether times such as `00:14:59` are moved to the next minute.
     private(set) var roundsTimesUp = false
+    /// Nil if rows of one time follow each other.
+    private(set) var sameTime: MeterFileOptions.SameTime?
     /// Whether a reading without its register is a fault of the file.
     private(set) var expectsRegister = false
 
@@ -54,12 +56,15 @@ struct MeterPlan: Sendable {
         let review = PlanReview(roles: roles, recording: recording, options: options)
         try review.checkHasEnergy(&findings)
         try review.checkColumns(&findings)
-        let rule = IntervalRule(main: roles.main, recording: recording, options: options)
-        try Self.checkTimesAreUnique(roles.main, isExact: false, recording, options)
+        let rule = IntervalRule(roles: roles, recording: recording, options: options)
+        let sameTimes = SameTimeRule(main: roles.main, recording: recording, options: options)
+        try sameTimes.requireSelection(ofIntervals: false)
         let form =
             roles.energy.isEmpty
             ? (roles.power.isEmpty ? nil : rule.powerIsMean ? .meanPower : .instantPower)
             : try Self.energyForm(of: roles.energy)
+        let hasIntervals = form == .usage || form == .meanPower
+        sameTime = try sameTimes.decide(ofIntervals: hasIntervals, &findings) ?? (hasIntervals ? .skip : nil)
         review.askAboutOtherColumns(than: form, &findings)
         findings.askForOneRole(in: options)
         let units = try UnitRule(roles: roles, form: form, options: options).defaults(findings: &findings)
@@ -74,8 +79,7 @@ struct MeterPlan: Sendable {
         }
         if form == .instantPower { rule.askWhetherSamplesAreMeans(&findings) }
         findings.understood.append(Self.sentence(roles, form: form, unit: units.energy ?? units.power))
-        if form == .usage || form == .meanPower {
-            try Self.checkTimesAreUnique(roles.main, isExact: true, recording, options)
+        if hasIntervals {
             try Self.checkLengthsAgree(roles.main + roles.exportedEnergy + roles.exportedPower)
             conversion.intervals = try rule.intervals(findings: &findings)
             conversion.isSigned = !roles.isExportOnly && roles.main.contains { $0.traits.isSigned }
@@ -99,8 +103,8 @@ struct MeterPlan: Sendable {
             form == .register && !roles.isExportOnly
             && (roles.energy[0].channel.flag != nil || roles.energy[0].channel.column == "sensore1_kwh")
         try addInputs(roles, units: units)
-        Self.describe(roles, hasPower: units.power != nil, isSigned: conversion.isSigned, findings: &findings)
-        try review.checkResult(of: form ?? .usage, in: units.energy ?? units.power, &findings)
+        describe(roles, hasPower: units.power != nil, findings: &findings)
+        try review.checkResult(of: form ?? .usage, &findings)
     }
 
     /// Beside a block that is never negative, one that is never positive is the export, and one with both signs is net.
@@ -172,28 +176,6 @@ struct MeterPlan: Sendable {
         }
     }
 
-    /// A few samples may share a time. Fewer intervals may, and ``MeterRows`` marks those to be skipped.
-    private static func checkTimesAreUnique(
-        _ used: [Candidate], isExact: Bool, _ recording: Recording, _ options: MeterFileOptions
-    ) throws(MeterFileRefusal) {
-        for candidate in used {
-            let conflicts = candidate.traits.conflicts
-            let isTolerated =
-                conflicts.count < 2 || 10 * conflicts.count <= candidate.traits.count
-                || candidate.traits.risesWithinMinutes
-                || candidate.channel.flag != nil && recording.selectors.isEmpty
-            guard conflicts.count > 0, isExact || !isTolerated else { continue }
-            let reason =
-                "lines \(conflicts.lines[0]) and \(conflicts.lines[1]) have the same time and different values of \(candidate.name)"
-            let resolutions = recording.selectors.filter { Words($0.value).has(MeterVocabulary.resolution) }
-            guard resolutions.isEmpty else { throw MeterFileRefusal(reason, resolutions) }
-            if (conflicts.count <= 12 ? 10 : 100) * conflicts.count <= candidate.traits.count { continue }
-            guard recording.selectors.isEmpty else { throw MeterFileRefusal(reason, recording.selectors) }
-            throw MeterFileRefusal(
-                "\(reason): check --time-zone (now \(options.zone.name)) and --time, or choose rows with --select")
-        }
-    }
-
     private static func checkLengthsAgree(_ parts: [Candidate]) throws(MeterFileRefusal) {
         let lengths = parts.map(\.traits.lengthsMs)
         guard
@@ -254,7 +236,7 @@ struct MeterPlan: Sendable {
             "\(roles.isExportOnly ? "Export" : "Consumption") is from \(roles.main.names): \(kind), in \(unit.symbol)."
     }
 
-    private static func describe(_ roles: ChannelRoles, hasPower: Bool, isSigned: Bool, findings: inout Findings) {
+    private func describe(_ roles: ChannelRoles, hasPower: Bool, findings: inout Findings) {
         let power = roles.energy.isEmpty || !hasPower ? [] : roles.power
         let lists = [
             ("Export", roles.exportedEnergy + roles.exportedPower), ("Power", power), ("Current", roles.current),
@@ -263,7 +245,7 @@ struct MeterPlan: Sendable {
         for (title, parts) in lists where !parts.isEmpty {
             findings.understood.append("\(title) is from \(parts.map(\.channel.name).cited).")
         }
-        if isSigned { findings.understood.append("Negative values are export.") }
+        if conversion.isSigned { findings.understood.append("Negative values are export.") }
         let unused = roles.unused + (hasPower ? [] : roles.power)
         let series = unused.map(\.channel).filter { channel in !findings.unused.contains { $0.value == channel.column }
         }
@@ -284,6 +266,7 @@ struct MeterPlan: Sendable {
                     "\(part.name) has no number in \(blanks.count) rows, first in line \(blanks.line): \(blanks.text.cited)."
                 )
             }
+            guard sameTime != .add else { continue }
             if part.traits.repeats > 0 {
                 findings.warnings.append("\(part.traits.repeats) rows of \(part.name) repeat others, and count once.")
             }

@@ -93,7 +93,7 @@ struct PlanReview {
     }
 
     /// Doubts a result that leaves energy out, or whose shape contradicts its unit or its direction.
-    func checkResult(of form: ChannelMeaning.Form, in unit: MeterUnit?, _ findings: inout Findings)
+    func checkResult(of form: ChannelMeaning.Form, _ findings: inout Findings)
         throws(MeterFileRefusal)
     {
         guard let first = roles.main.first else { return }
@@ -103,10 +103,7 @@ struct PlanReview {
             let symbol = first.statedUnit?.symbol ?? "kW"
             let doubt = MeterFileRefusal(
                 "\(first.name) is in \(symbol), but one value for a day or more is usually energy in \(symbol)h",
-                [
-                    .init(.unit, symbol + "h", roles.main.total(as: .usage, in: unit)),
-                    .init(.unit, symbol, roles.main.total(as: form, in: unit)),
-                ])
+                [symbol + "h", symbol].map { .init(.unit, $0, total: .read) })
             let texts = recording.titles + [Words(first.channel.name)]
             let speaksOfEnergy = texts.contains { $0.has(MeterVocabulary.energy) || $0.has(MeterVocabulary.consumed) }
             guard !speaksOfEnergy || Words(first.channel.name).has(MeterVocabulary.power) else { throw doubt }
@@ -117,7 +114,7 @@ struct PlanReview {
         } else if roles.main.allSatisfy(\.seemsGenerated) {
             let text = "\(first.name) is zero in every night, like solar generation. It counts as consumption."
             if let columns = roles.main.flagValue {
-                findings.ask(text, [roles.main.choice(as: form, in: unit), .init(.export, columns, "no consumption")])
+                findings.ask(text, [roles.main.choice(as: form), .init(.export, columns, "no consumption")])
             } else {
                 findings.warnings.append(text)
             }
@@ -126,7 +123,7 @@ struct PlanReview {
         if form == .dailyCounter, !isDecided, roles.main.contains(where: { [nil, .usage].contains($0.meaning.form) }) {
             findings.ask(
                 "\(roles.main.names) only rises within each day, and is taken as a daily counter.",
-                [form, .usage].map { roles.main.choice(as: $0, in: unit) })
+                [form, .usage].map { roles.main.choice(as: $0) })
         }
         let exports = roles.exportedEnergy.isEmpty ? roles.exportedPower : roles.exportedEnergy
         let lost = rivals.filter { $0.meaning.direction == .exported && !Self.repeats([$0], exports) }
@@ -175,7 +172,7 @@ struct PlanReview {
             return parts.choice(as: other.likelyForm)
         }
         return other.channel.labels.first { !main.labels.contains($0) }.map {
-            options.choice(selecting: $0, parts.total(as: other.likelyForm))
+            .init(.select, options.choice(selecting: $0).value, total: .read)
         }
     }
 }

@@ -129,15 +129,6 @@ struct SeriesTraits {
         form == .usage || form == .meanPower ? Int64(count) * lengthMs : Int64(span?.count ?? 0)
     }
 
-    /// Estimates the energy that was drawn, in the unit of the values or in that unit times hours.
-    func total(as form: ChannelMeaning.Form) -> Double {
-        switch form {
-        case .usage: positiveSum
-        case .meanPower, .instantPower: positiveSum / Double(count) * Double(coveredMs(as: form)) / 3_600_000
-        case .register, .dailyCounter: growth.amount
-        }
-    }
-
     private var lengthMs: Int64 { lengthsMs.min() ?? stepMs ?? 3_600_000 }
 
     /// Whether a counter that falls between these times may have been reset for a new day. Its row at midnight may still show the old one.

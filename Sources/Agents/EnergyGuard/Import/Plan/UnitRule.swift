@@ -34,7 +34,7 @@ struct UnitRule {
             (meaning.unit, meaning.quantity) = (given, given.quantity)
             candidates[index].channel.meaning = meaning
             findings.warnings.append(
-                "\(candidate.name) is read in \(given.symbol) as the flag says, although the file says \(written.symbol)."
+                "\(candidate.name) is read in \(given.symbol) as requested, although the file says \(written.symbol)."
             )
         }
     }
@@ -76,7 +76,8 @@ struct UnitRule {
             guard
                 roles.main.contains(where: { $0.channel.flag?.unit != nil }) || roles.power[0].channel.flag?.unit != nil
             else {
-                findings.warnings.append(reason + ". A flag such as --energy NAME:Wh gives the right unit.")
+                findings.warnings.append(
+                    reason + ". A unit after the column's name in --energy, as in NAME:Wh, corrects that.")
                 return (energy, power)
             }
             throw MeterFileRefusal(reason + ": correct the unit after the colon")
@@ -140,20 +141,22 @@ struct UnitRule {
         let isLarge = roles.main[0].channel.flag != nil || Self.isLargeUnitEvident(rate, of: roles.main, form: form)
         let isSmall = meanVolt.map { $0 < 1_000 && rate * 1_000 / (3 * $0) > Self.plausibleAmp } ?? false
         let doubt = "does not state the unit of \(roles.main.names)"
+        let unit = isLarge ? large : small
         var choices = quantity.units.map {
-            MeterFileRefusal.Choice(.unit, $0.symbol, roles.main.total(as: form ?? .usage, in: $0))
+            // Large values may be skipped, and the validation of a register depends on the size of its steps.
+            let isLinear = $0 == unit || $0.divisor > unit.divisor && form != .register
+            return MeterFileRefusal.Choice(
+                .unit, $0.symbol, total: isLinear ? .scaled(unit.divisor / $0.divisor) : .read)
         }
         // The energy of an interval and its mean power have the same shape.
         for unit in form == .usage ? MeterUnit.Quantity.power.units : [] {
-            let total = roles.main.total(as: .meanPower, in: unit)
             if roles.main[0].meaning.quantity == nil, roles.main[0].channel.flag == nil {
-                choices.append(.init(.unit, unit.symbol, total))
+                choices.append(.init(.unit, unit.symbol, total: .read))
             } else if let columns = roles.main.flagValue {
-                choices.append(.init(.meanPower, "\(columns):\(unit.symbol)", total))
+                choices.append(.init(.meanPower, "\(columns):\(unit.symbol)", total: .read))
             }
         }
         guard isLarge || isSmall else { throw MeterFileRefusal("the file \(doubt)", choices) }
-        let unit = isLarge ? large : small
         findings.ask("The file \(doubt). It is taken as \(unit.symbol), \(Self.mean(rate, in: unit)).", choices)
         return unit
     }

@@ -28,9 +28,10 @@ struct MeterRows: Sendable {
     private let plan: MeterPlan
     private var sources: [Source] = []
     private var lastMs = Int64.min
-    /// The values from which the energy of an interval is computed.
+    /// The values from which the energy is computed.
     private var counted: [MeterPlan.Input.Target] {
-        plan.conversion.form == .usage ? [.energy, .exportedEnergy] : [.power, .exportedPower]
+        [.meanPower, .instantPower].contains(plan.conversion.form)
+            ? [.power, .exportedPower] : [.energy, .exportedEnergy]
     }
 
     init(floor: Int, of recording: Recording, plan: MeterPlan) throws(FileProblem) {
@@ -52,17 +53,19 @@ struct MeterRows: Sendable {
         for index in sources.indices {
             guard let point = sources[index].head, point.ms == ms else { continue }
             sources[index].head = try sources[index].cursor.next()
-            while let other = sources[index].head, other.ms == ms,
-                other.value == point.value || plan.conversion.intervals != nil
-            {
-                if other.value != point.value, counted.contains(sources[index].input.target),
+            var sum = point.value
+            while let other = sources[index].head, other.ms == ms, other.value == point.value || plan.sameTime != nil {
+                let target = sources[index].input.target
+                if plan.sameTime == .add {
+                    if target != .voltage { sum += other.value }
+                } else if other.value != point.value, counted.contains(target),
                     row.contradictingLines.last != Int(other.line)
                 {
                     row.contradictingLines.append(Int(other.line))
                 }
                 sources[index].head = try sources[index].cursor.next()
             }
-            let value = point.value / sources[index].input.divisor
+            let value = sum / sources[index].input.divisor
             sources[index].lastValue = value
             (row.lengthMs, row.line) = (row.lengthMs ?? point.lengthMs, Int(point.line))
             Self.add(value, for: sources[index].input, to: &row)

@@ -57,6 +57,8 @@ struct ReadingBuilder: Sendable {
 
     private let conversion: Conversion
     private let limits = ReadingLimits()
+    /// The lines that were last reported for one time. Two rows of a whole day have many.
+    private var contradiction: [Int] = []
     private var cutter: IntervalCutter?
     private var kwh: Double
     private var exportedKwh: Double
@@ -86,6 +88,8 @@ struct ReadingBuilder: Sendable {
     mutating func add(_ row: MeterRow, nowMs: Int64, to output: inout Output) {
         guard row.contradictingLines.isEmpty else {
             let lines = Set([row.line] + row.contradictingLines).sorted()
+            guard lines != contradiction else { return }
+            contradiction = lines
             let reason =
                 "lines \(lines[0]) and \(lines[lines.count - 1]) have the same time in \(conversion.zone.name) and different values"
             output.problems += lines.map { ($0, reason) }
