@@ -5,87 +5,55 @@
 #     site-loss.sh PROGRAM NEW-DIRECTORY
 #
 # Hosts 1 to 3 are the first site, 4 is the vault, 5 to 7 are the second site, and 8 replaces the backup host. All share the directory
-# and a network of their own.
+# and a network of their own. Only the files in fleet.hosts.d/backup open the vault.
 #
 # shellcheck disable=SC2016  # The hosts expand their scripts.
-set -Eeuo pipefail
-[ $$ = 1 ] || exec unshare --net --pid --mount-proc --kill-child "$0" "$@"
-trap 'echo "line $LINENO has failed: $BASH_COMMAND" >&2' ERR
-project=$(realpath "$(dirname "$0")/../../..") net=192.0.2.1 saver=3
-STORMO=$(realpath "$1")
-mkdir "$2" && cd "$2"
-export STORMO PATH=$PATH:/usr/sbin XDG_CONFIG_HOME=$PWD NO_PROXY='*' no_proxy='*'
-export SSH_OPTIONS="-o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null -o LogLevel=ERROR -i $PWD/key -l root"
+# shellcheck source=hosts.sh
+source "$(dirname "$0")/hosts.sh"
+saver=3
 withSettings='set -a; . /etc/default/stormo-backup; XDG_CACHE_HOME=/var/cache;'
 
-on() { # HOST SCRIPT
-  # shellcheck disable=SC2029,SC2086
-  ssh -n $SSH_OPTIONS -o ControlMaster=auto -o ControlPersist=600 -o "ControlPath=ssh$1" "$net$1" "set -e; cd $PWD; $2"
-}
-
-await() {
-  local deadline=$((SECONDS + 240))
-  until "$@" > /dev/null 2>&1; do
-    [ $SECONDS -lt $deadline ] || { echo "waited in vain for $*" >&2; on $saver 'tail /var/log/stormo-backup.log'; return 1; }
-    sleep 0.3
-  done
-}
+showLogs() { on $saver 'tail /var/log/stormo-backup.log'; }
 
 manual() { # TEXT: prints the block of commands that has it, with this drill's names
   awk -v RS= -v text="$1" '/^    / && index($0, text) { print; exit }' "$project"/docs/operations/{site-loss,console}.md |
-    sed "s|s3:s3.example.org/stormo|sftp:vault@${net}4:/var/restic|; s|vault.example.org|${net}4|; s|CLUSTER-ID|\$(cat id)|"
+    sed "s|s3:s3.example.org/stormo|sftp:storage:/var/restic|; s|vault.example.org|${net}4|; s|CLUSTER-ID|\$(cat id)|"
 }
 
-list() { # FIRST-HOST WORDS…: writes the inventory, with the words of each host
-  local host=$1 words
-  for words in "${@:2}"; do echo "host n$host $net$host $words"; host=$((host + 1)); done > fleet.hosts
-}
-
-installs() { # CODE TEXT FLAGS…: runs the installer, and requires its exit code and a part of its output
-  local code=0
-  "$project/deploy/hosts/install.sh" "${@:3}" fleet.hosts stormo_*.deb > install.log 2>&1 || code=$?
-  [ $code = "$1" ] && grep -q -e "$2" install.log && return 0
-  cat install.log
-  return 1
-}
-
-useHost() { "$STORMO" context add fleet --seeds "$net$1:7400" --secret-file fleet.hosts.d/secret --tls fleet.hosts.d/hosts/admin; }
 request() { curl -sf -m 5 --cacert fleet.hosts.d/ca/ca.crt -H "Authorization: Bearer $token" "$@"; }
 
 startHosts() {
-  local host
-  mount -t tmpfs tmpfs /run
-  ip link set lo up && ip link add site up type bridge && ip address add "$net/24" dev site
-  ssh-keygen -q -t ed25519 -N '' -f key
-  for host in 1 2 3 4 5 6 7 8; do
-    ip netns add "h$host" && ip link add "v$host" up master site type veth peer eth0 netns "h$host"
-    ip -n "h$host" -batch - <<< "link set lo up"$'\n'"link set eth0 up"$'\n'"address add $net$host/24 dev eth0"
-    ip netns exec "h$host" "$project/Tests/Process/ProcessTests/Hosts/host.sh" "$PWD/host$host" key.pub > "host$host.log" 2>&1 &
-  done
-  "$project/deploy/deb/build.sh" "$STORMO" 1.0.0 .
-  for host in 1 2 3 4 5 6 7 8; do await on $host true; done
+  createHosts 8
   list 1 'node gateway' node 'node backup'
   installs 0 '3 of 3 nodes alive'
   useHost 1
 }
 
-# The files are put on the host by hand.
+# Runs a script on a host of the second site, where the operator has the package's commands and the kept folder.
+asOperator() { on 5 "export PATH=$project/deploy:\$PATH STORMO=$STORMO; $1"; }
+
+# An sftp host stands for restic's object storage. Its settings apply to that name alone, so stormo-vault gets nothing from them.
+nameStorage() { # HOST FOLDER-OF-KEYS
+  on "$1" "printf '%s\n' 'Host storage' 'HostName ${net}4' 'User vault' 'IdentityFile $2/vault.key' 'UserKnownHostsFile $2/vault.hosts' \
+    > /etc/ssh/ssh_config"
+}
+
+# The vault has a disk of its own, and the directory for the copies by hand is missing.
 createVault() {
-  local host access='install -D -m 600 -t /etc/stormo vault.key vault.hosts'
-  ssh-keygen -q -t ed25519 -N '' -f vault.key
-  ssh-keyscan -t ed25519 "${net}4" > vault.hosts
-  for host in 3 4 7 8; do
-    on $host 'printf "IdentityFile /etc/stormo/vault.key\nUserKnownHostsFile /etc/stormo/vault.hosts\n" > /etc/ssh/ssh_config'
-  done
+  local host
+  (umask 077; eval "$(manual ssh-keygen)") > /dev/null
+  for host in 3 7 8; do nameStorage $host /etc/stormo; done
+  nameStorage 5 "$PWD/fleet.hosts.d/backup"
   on 4 'useradd -d /var/vault -p "*" vault; install -d -o vault /var/vault /var/restic /var/trial
-    install -m 644 vault.key.pub /etc/ssh/keys/vault; chmod 755 /etc/ssh/keys'
-  on 4 "$access; ln -s $project/deploy/stormo-vault /usr/local/bin; ln -s $STORMO /usr/local/bin/stormo"
-  on 3 "$access; chown stormo /etc/stormo/vault.*"
+    install -d -m 700 /var/vault/lost+found
+    install -m 644 fleet.hosts.d/backup/vault.key.pub /etc/ssh/keys/vault; chmod 755 /etc/ssh/keys'
+  on 4 "ln -s $project/deploy/stormo-vault /usr/local/bin; ln -s $STORMO /usr/local/bin/stormo"
+  installs 0 'n3: .*vault.key'
 }
 
 change() { head -c "$2" /dev/urandom | base64 | jq -Rc "{key: \"$1/\(input_line_number)\", value: .}" | "$STORMO" kv import; }
 saveByHand() { on 3 'stormo backup save /var/by-hand -o json' | jq -r .name; }
-copyByHand() { on 3 "stormo-vault copy vault@${net}4:/var/trial /var/by-hand/$1 trial"; }
+copyByHand() { on 3 "stormo-vault copy vault@${net}4:/var/trial/new /var/by-hand/$1 trial"; }
 bytesToVault() { ip -json -s link show v4 | jq '.[0].stats64.tx.bytes'; }
 
 # The last copied backup is pruned meanwhile, and the one between never arrives.
@@ -103,19 +71,38 @@ missCopy() {
   copyByHand "$last"
   echo "sent $(($(bytesToVault) - before)) bytes for $changes bytes of changes"
   [ $(($(bytesToVault) - before)) -le $((2 * changes)) ]
-  on 4 "stormo backup verify /var/trial/trial --name $last"
+  on 4 "stormo backup verify /var/trial/new/trial --name $last"
 }
 
 damageFileInVault() {
-  local last rot='file=$(ls /var/trial/trial/*/log-* | tail -n 1); touch -r $file time
+  local last rot='file=$(ls /var/trial/new/trial/*/log-* | tail -n 1); touch -r $file time
     printf rot | dd of=$file bs=1 seek=100 conv=notrunc 2> /dev/null; touch -r time $file'
   on 4 "$rot"
   last=$(saveByHand)
   copyByHand "$last"
-  on 4 "stormo backup verify /var/trial/trial --name $last"
+  on 4 "stormo backup verify /var/trial/new/trial --name $last"
   # A newest backup that is damaged alone is passed over.
-  on 4 "echo rot > rot; mv rot \$(ls /var/trial/trial/$last/log-* | tail -n 1)"
-  on 4 "stormo-vault fetch /var/trial trial fetched 2>&1 | grep '$last cannot be restored'; stormo backup verify fetched"
+  on 4 "echo rot > rot; mv rot \$(ls /var/trial/new/trial/$last/log-* | tail -n 1)"
+  on 4 "stormo-vault fetch /var/trial/new trial fetched 2>&1 | grep '$last cannot be restored'; stormo backup verify fetched"
+}
+
+# The vault's sshd answers, but its rsync stops in the middle of a copy. This runs beside the next steps.
+beginHungCopy() {
+  cat > hanging-rsync << 'END'
+#!/bin/bash
+[[ $* == */hung/* ]] || exec /usr/bin/rsync "$@"
+{ dd bs=1 count=20000 status=none; exec sleep 600; } | /usr/bin/rsync "$@"
+END
+  on 4 'install -m 755 hanging-rsync /usr/local/bin/rsync'
+  on 3 "timeout 120 stormo-vault copy vault@${net}4:/var/trial /var/by-hand/$(saveByHand) hung || echo exit \$?" > hung.log 2>&1 &
+  hungCopy=$!
+}
+
+endHungCopy() {
+  wait "$hungCopy"
+  cat hung.log
+  grep -q 'no progress for 60 s' hung.log
+  grep -qx 'exit 30' hung.log
 }
 
 # The service runs both of the manual's commands after each backup. The installer finds its settings on the host.
@@ -124,7 +111,7 @@ connectVault() {
     manual BACKUP_CRON; echo 'BY_RSYNC=$BACKUP_THEN'
     manual RESTIC_PASSWORD; echo 'BY_RESTIC=$BACKUP_THEN; BACKUP_THEN="$BY_RSYNC && ($BY_RESTIC)"'
   } > settings
-  on 4 "install -m 600 settings /etc/default/stormo-backup; $withSettings restic init"
+  asOperator 'set -a; . ./settings; XDG_CACHE_HOME=/var/cache; restic init'
   on 3 'install -m 600 settings /etc/default/stormo-backup; systemctl restart stormo-backup'
   installs 0 'stormo-backup is copied to'
   on 3 'echo "# An edit." >> /etc/default/stormo-backup'
@@ -193,7 +180,8 @@ rotateSecret() {
 }
 
 copyEmptySources() {
-  on 4 'find $(ls /var/vault/*/*/manifest | xargs dirname) /var/restic/snapshots -type f > copies; ls /var/vault > id'
+  on 4 'find $(ls /var/vault/*/*/manifest | xargs dirname) /var/restic/snapshots -type f > copies'
+  on 4 'ls -I lost+found /var/vault > id'
   on $saver "$withSettings"'mkdir -p /var/emptied/20200101T000000Z
     for folder in "" /var/emptied/20200101T000000Z /var/missing/20200101T000000Z; do
       if sh -c "$BY_RSYNC" sh "$folder" $(cat id); then exit 1; fi
@@ -246,7 +234,9 @@ END
 
 restoreFromRsync() {
   list 5 'node gateway' node 'node backup'
-  on 4 "$(manual 'stormo-vault fetch')"
+  if asOperator "stormo-vault list vault@${net}4:" 2> /dev/null; then return 1; fi
+  asOperator "$(manual 'backup fetch')" > fetched.log
+  grep -q "^$(cat id)/" fetched.log
   on 4 'cp -r $(dirname $(ls recovered/*/manifest | tail -n 1)) damaged; rm damaged/layer-*'
   installs 64 damaged/layer- --restore damaged
   installs 64 'give --restore'
@@ -255,14 +245,14 @@ restoreFromRsync() {
   installs 0 'is restored' --restore recovered
   requireAcknowledgedWrites
   # The new site's copies go on.
-  await on 4 '[ $(ls /var/vault | wc -l) = 2 ]'
+  await on 4 '[ $(ls -I lost+found /var/vault | wc -l) = 2 ]'
   installs 64 'needs empty nodes' --restore recovered
 }
 
 # Here only the directories are lost, so the nodes bootstrap an empty cluster beside a running gateway.
 restoreFromRestic() {
   local host
-  on 4 "$withSettings rm -r recovered; $(manual 'restic restore')"
+  asOperator "rm -r recovered; export XDG_CACHE_HOME=/var/cache; $(manual 'restic restore')"
   for host in 5 6 7; do on $host 'systemctl stop stormo-node; rm -rf /var/lib/stormo /var/lib/stormo-backups/*'; done
   for host in 5 6 7; do on $host 'systemctl restart stormo-node'; done
   await "$STORMO" kv scan
@@ -287,12 +277,13 @@ pruneVault() {
     install -D /dev/null other/209901${day}T0${hour}0000Z/manifest; done; done'
   on 4 "cd /var/vault; $(manual 'stormo-vault prune' | sed 's|/home/vault|.|')"
   [ "$(on 4 'ls /var/vault/other | wc -l')" = $((120 + 30 - 12)) ]
-  on 4 "$withSettings $(manual 'restic forget')"
+  asOperator "set -a; . fleet.hosts.d/backup/stormo-backup; XDG_CACHE_HOME=/var/cache; $(manual 'restic forget')"
   on 4 'xargs ls < copies > /dev/null'
 }
 
-for step in startHosts createVault missCopy damageFileInVault connectVault startLoad readThroughProxy silenceVault replaceBackupHost \
-  rotateSecret copyEmptySources destroySiteDuringCopy restoreFromRsync restoreFromRestic shrinkInventory pruneVault; do
+for step in startHosts createVault missCopy damageFileInVault beginHungCopy connectVault startLoad readThroughProxy silenceVault \
+  endHungCopy replaceBackupHost rotateSecret copyEmptySources destroySiteDuringCopy restoreFromRsync restoreFromRestic shrinkInventory \
+  pruneVault; do
   echo "== $step after $SECONDS s"
   $step
 done
