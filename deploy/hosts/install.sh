@@ -5,8 +5,8 @@
 #
 # Certificates and secrets are made once and kept in INVENTORY.d, beside the inventory: keep that folder safe, and back it up.
 # Running it again changes only what differs, and restarts only what it has changed. --check changes nothing, says what would
-# change, and exits with 1 when that is anything. A new node joins the ring, or replaces a dead one that has its name or has left
-# the inventory. All nodes of a host (nodes=N) join, restart and are replaced together. The hosts need sshd and Debian's tools;
+# change, and exits with 1 when that is anything. New nodes join the ring, or replace all dead ones that have their names or have
+# left the inventory. All nodes of a host (nodes=N) join, restart and are replaced together. The hosts need sshd and Debian's tools;
 # this one needs `stormo`, openssl and ssh, whose options can be given as SSH_OPTIONS. Services that the inventory no longer
 # lists are stopped. --restore rebuilds a lost cluster from a backup on this machine, before any service but the nodes starts.
 #
@@ -45,6 +45,8 @@ source "$scripts/restore.sh"
 source "$scripts/backup.sh"
 # shellcheck source=unlisted.sh
 source "$scripts/unlisted.sh"
+# shellcheck source=replace.sh
+source "$scripts/replace.sh"
 [ -z "$only" ] || [[ $only != *' '* && " ${names[*]} " == *" $only "* ]] || fail "$inventory has no host called $only"
 
 # What only this cluster knows ------------------------------------------------------------------------------------------
@@ -165,34 +167,23 @@ refresh() {
   [ -s "$ring.new" ] && { [ ! -s "$ring" ] || isSameCluster "$ring" "$ring.new"; } && mv "$ring.new" "$ring"
 }
 
-# Whether a node runs in the cluster without being in the ring, and no member of its name is taken to run.
-isWaitingToJoin() { # NAME
-  "$stormo" member list "${ask[@]}" --timeout 3s 2> /dev/null |
-    awk -v name="$1" '$1 "" == name && $2 == "node" && $3 ~ /^(alive|suspect)$/ { if ($4 == "no") outside = 1; else inside = 1 }
-      END { exit !outside || inside }'
+# Whether the last status has no other problem than a placement that only the operator's `ring set-replicas` renews. That command
+# copies keys, so the operator chooses its time.
+needsOnlyNewPlacement() {
+  [ $health = 1 ] || return 1
+  local report
+  report=$("$stormo" status "${ask[@]}" --timeout 3s -o json 2> /dev/null) || true
+  [[ $report == *'stormo ring set-replicas'* ]] &&
+    [ "$(grep -o '"kind" *: *"[a-z_]*"' <<< "$report" | cut -d'"' -f4 | sort -u)" = shared_zone ]
 }
 
-# The host whose dead members a host's new nodes replace: itself, or else one that has left the inventory. Prints HOST ID, with
-# the host's name as the ID where it stands for several nodes.
-predecessor() { # HOST
-  awk -v name="$1" -v hosts=" ${nodeHosts[*]} " '{ if (sub(/@.*/, "", $1)) several[$1] } $2 == "alive" { next }
-    { id[$1] = $5 } $1 "" == name { same = 1 } !index(hosts, " " $1 " ") && gone == "" { gone = $1 "" }
-    END { host = same ? name : gone; if (host != "") print host, (host in several ? host : id[host]) }' "$ring"
-}
+isWaitingToJoin() { [[ " $(waitingNodes | paste -sd' ') " == *" $1 "* ]]; } # NODE
 
 joinRing() { # HOST: gives those of its nodes that are not in the ring their share
   ! everyNode "$1" isInPlace || return 0
-  local previous id
-  read -r previous id <<< "$(predecessor "$1")"
   differs=1
-  if [ -n "$id" ]; then
-    if [ "$id" = "$previous" ]; then echo "$1: replaces the lost nodes of $previous"
-    else echo "$1: replaces the lost node $previous ($id)"; fi
-    "$stormo" ring replace "$id" "$1" "${ask[@]}" --wait || fail "$1 runs, and could not take the place of the lost $previous"
-  else
-    echo "$1: joins the ring"
-    "$stormo" ring add "$1" "${ask[@]}" --wait || fail "$1 runs, and could not be given its share of the keys"
-  fi
+  echo "$1: joins the ring"
+  "$stormo" ring add "$1" "${ask[@]}" --wait || fail "$1 runs, and could not be given its share of the keys"
   refresh || true
 }
 
@@ -274,7 +265,7 @@ has() { [[ $'\n'${facts[$1]:-}$'\n' == *$'\n'"$2"$'\n'* ]]; }
 inspect() { # NAME
   facts[$1]=$(on "$1" 'cd /; exec 2> /dev/null
     cat /etc/stormo/build; ls "$1"
-    ls /var/lib/stormo{,-[0-9]*}/IDENTITY | grep -q . && echo "a node has run"
+    ls /var/lib/stormo{,-[0-9]*}/IDENTITY | grep . && echo "a node has run"
     sha256sum /etc/stormo/{stormo.yaml,secret,secret.accepted} /etc/stormo/tls/* /etc/default/stormo
     grep -Ev "$2" /etc/stormo/stormo.yaml | sha256sum
     sed "s/^/installed /" "$3"; sha256sum "${@:4}"
@@ -425,7 +416,7 @@ for name in "${names[@]}"; do
   isSelected "$name" || continue
   inspect "$name"
   if hasNodes "$name" && has "$name" 'a node has run'; then hasData=1; fi
-  if hasNodes "$name" && { ! isUp "$name" || [[ $(predecessor "$name") == "$name "* ]]; }; then first+=("$name"); fi
+  if hasNodes "$name" && { ! isUp "$name" || hasDeadMember "$name"; }; then first+=("$name"); fi
   if ! hasNodes "$name" || isUp "$name"; then last+=("$name"); fi
 done
 [ -z "$backup" ] || beginRestore
@@ -452,11 +443,9 @@ for name in "${first[@]}"; do
 done
 if [ -z "$check" ]; then
   [ -n "$wasRunning" ] || for name in "${first[@]}"; do everyNode "$name" awaitNode; done
-  # A ring with a dead member cannot grow, so namesakes replace theirs first.
-  for name in "${first[@]}"; do [[ $(predecessor "$name") != "$name "* ]] || joinRing "$name"; done
-  for name in "${first[@]}"; do
-    if [ "${nodeCount[$name]}" = 1 ] || [ -n "$(predecessor "$name")" ]; then joinRing "$name"; fi
-  done
+  # A ring with a dead member cannot grow.
+  replaceLost "${first[@]}"
+  for name in "${first[@]}"; do [ "${nodeCount[$name]}" != 1 ] || joinRing "$name"; done
 fi
 for name in "${last[@]}"; do
   updateFiles "$name"
@@ -470,16 +459,21 @@ for name in "${last[@]}"; do
 done
 # A host's further nodes join last: the ring takes them only when all nodes run a version that knows hosts.
 if [ -z "$check" ]; then
+  replaceLost "${last[@]}"
   for name in "${first[@]}" "${last[@]}"; do ! hasNodes "$name" || joinRing "$name"; done
 fi
 
 stopUnlistedServices
-while read -r name _; do
+# Dead members can leave only together.
+dead=$(while read -r name state _; do [ "$state" = alive ] || isNode "$name" || echo "$name"; done < "$ring" | paste -sd,)
+while read -r name state _; do
   ! isNode "$name" || continue
-  echo "$name has a share of the keys and is not in the inventory: add it, or take it out with 'stormo ring remove $name --wait' and run this again"
+  if [ "$state" = alive ]; then leaving=$name; else leaving=$dead; fi
+  echo "$name has a share of the keys and is not in the inventory: add it, or take it out with 'stormo ring remove $leaving --wait' and run this again"
   [ -z "$check" ] || differs=1
 done < "$ring"
 if [ -n "$check" ]; then
+  if [ -n "$wasRunning" ] && refresh && needsOnlyNewPlacement; then grep '^problem: ' "$temporary/status" || true; fi
   [ -n "$differs" ] || echo "everything is as the inventory says"
   exit "${differs:-0}"
 fi
@@ -491,7 +485,7 @@ refuseChangedZones
 # A restored cluster may be unhealthy for lack of its workers, so they start first.
 if [ -n "$backup" ]; then finishRestore; openCluster; fi
 deadline=$((SECONDS + 45))
-until refresh && [ $health = 0 ]; do
+until refresh && { [ $health = 0 ] || needsOnlyNewPlacement; }; do
   if [ $SECONDS -ge $deadline ]; then
     [ $health != 0 ] || fail "the seeds answer for another cluster than before: run this again"
     cat "$temporary/status"
