@@ -7,7 +7,7 @@ import pytest
 from examination import Examination
 from scenarios import FIXED
 
-EARLIER = os.environ.get("STORMO_EARLIER_BINARY")
+EARLIER = os.environ.get("EARLIER_BINARY")
 
 
 @pytest.mark.skipif(not EARLIER, reason="STORMO_EARLIER_BINARY names no program")

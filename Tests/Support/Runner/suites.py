@@ -19,8 +19,8 @@ SOAK_FAULTS = "kill kill-gateway kill-most kill-workers sick-topic pause cut ful
 # A suite is `usual` unless its name begins with one of these. CI runs the usual ones.
 TIERS = {
     "slow": (
-        "BigHostInstallationTests", "InstallationTests", "InventoryTests", "SwiftPackageTests", "SiteLoss", "CeleryOracle/stormo/",
-        "RetrySweep/whole", "WorkerModel/whole", "Soak/zones", "Outages/whole", "Views/whole",
+        "BigHostInstallationTests", "InstallationTests", "InventoryTests", "SwiftPackageTests", "SiteLoss", "LostZone", "CeleryOracle/stormo/",
+        "RetrySweep/whole", "WorkerModel/whole", "Soak/zones", "Outages/whole", "Views/whole", "Sites/whole",
         *(f"ReleasedClients/{release}/" for release in RELEASES[:-1]),
     ),
     "upgrade": ("Upgrade",),
@@ -30,8 +30,8 @@ TIERS = {
 # These fail for lack of CPU time beside other suites. Outages assert a short pause, or that no follower falls behind. A part of the
 # sweep keeps two cores busy by itself, and its own reads must succeed. Compressing the Debian package takes both cores too.
 # The dashboards are drawn in software, while the simulators run at sixty times their speed.
-# Ten thousand watches must resume within ten seconds. Views rightly blame a node that gets no CPU time.
-ALONE = ("Outages/", "Views/", "Streams/watches", "RetrySweep/whole", "PackageTests", "DashboardTests")
+# Ten thousand watches must resume within ten seconds. Views rightly blame a node that gets no CPU time, and so does `doctor` in Sites.
+ALONE = ("Outages/", "Views/", "Sites/", "Upgrade/sites", "Upgrade/views", "Streams/watches", "RetrySweep/whole", "PackageTests", "DashboardTests")
 
 
 def tier_of(name):
@@ -65,8 +65,15 @@ def script_suites(program, earlier_program):
     def tests_in(name, path, selection="", seconds_max=600):
         return pytest(name, [PYTHON, "-m", "pytest", SCRIPTS / path, "-k", selection], seconds_max)
 
-    def isolated(name, folder, *arguments):
-        return pytest(name, [SCRIPTS / folder / "run", *arguments], 500, needs_namespaces=True)
+    def isolated(name, folder, *arguments, **options):
+        return pytest(name, [SCRIPTS / folder / "run", *arguments], 500, needs_namespaces=True, **options)
+
+    def drill(name, file):
+        # The package's build finds the toolchain's licence by the `swiftc` on the path.
+        return script(
+            name, [SCRIPTS / "Deployment" / file, program, "{folder}/drill"], "the drill has passed", 1200,
+            needs=["/usr/sbin/sshd"], needs_namespaces=True, obstacle="it needs root" if os.geteuid() else None, PATH=os.environ["PATH"],
+        )
 
     def soak(name, *arguments, obstacle=None):
         command = [PYTHON, SCRIPTS / "Soak/soak.py", program, "--seed", "119", *arguments]
@@ -75,6 +82,7 @@ def script_suites(program, earlier_program):
     upgrade_obstacle = None if earlier_program else "an earlier version is needed"
     outages = "two-of-ten-killed or half-connected"
     views = "test_comparison or one-of-three-killed or all-disks-full or gateway-cut-off or two-replicas-killed"
+    sites = "half-of-the-nodes or five-replicas or unsafe-large-zone"
     both = "test_browser or test_examples or test_scenarios or test_workers"
     separate = "test_worker_model or test_sharing or test_named_ids or test_interruptions or test_sweep"
     proxies = "test_proxies or test_live_page"
@@ -122,11 +130,18 @@ def script_suites(program, earlier_program):
         isolated("Views/whole/frozen", "Views", "-k", "test_fixed and frozen"),
         isolated("Views/whole/fixed", "Views", "-k", f"test_fixed and not (frozen or {views})"),
         *(isolated(f"Views/whole/{seed}-{seed + 4}", "Views", "-k", "test_drawn", "--seeds", f"{seed}-{seed + 4}") for seed in range(1, 41, 5)),
+        isolated("Sites/sample", "Sites", "-k", f"test_fixed and ({sites})"),
+        isolated("Sites/whole/fixed", "Sites", "-k", f"test_fixed and not ({sites})"),
+        *(isolated(f"Sites/whole/{seeds}", "Sites", "-k", "test_drawn", "--seeds", seeds) for seeds in ("1-6", "7-12", "13-18")),
         soak("Soak/faults", "--seconds", "120", "--faults", *SOAK_FAULTS.split()),
         soak("Soak/recoveries", "--seconds", "40", "--faults", "boot-behind", "unclean-election"),
         soak("Soak/zones", "--shape", "zones", "--seconds", "160"),
         soak("Soak/month", "--month"),
         soak("Upgrade/soak", "--upgrade-from", earlier_program, obstacle=upgrade_obstacle),
+        *(
+            isolated(f"Upgrade/{folder.lower()}", folder, "-k", "test_upgrade", obstacle=upgrade_obstacle, STORMO_EARLIER_BINARY=earlier_program or "")
+            for folder in ("Sites", "Views")
+        ),
         pytest(
             "Upgrade/watches", [PYTHON, "-m", "pytest", SCRIPTS / "Streams/test_mixed_versions.py"], 400,
             obstacle=upgrade_obstacle, EARLIER_BINARY=earlier_program or "",
@@ -147,9 +162,6 @@ def script_suites(program, earlier_program):
         ),
         script("Deployment/alert-rules", ["/usr/bin/promtool", "test", "rules", SCRIPTS / "Deployment/alerts.test.yml"], "SUCCESS", 30),
         script("Deployment/restores", ["/usr/bin/python3", "-B", SCRIPTS / "Deployment/restores.py", program], "the restores hold", 400),
-        # The package's build finds the toolchain's licence by the `swiftc` on the path.
-        script(
-            "SiteLoss", [SCRIPTS / "Deployment/site-loss.sh", program, "{folder}/drill"], "the drill has passed", 1200,
-            needs=["/usr/sbin/sshd"], needs_namespaces=True, obstacle="it needs root" if os.geteuid() else None, PATH=os.environ["PATH"],
-        ),
+        drill("SiteLoss", "site-loss.sh"),
+        drill("LostZone", "lost-zone.sh"),
     ]

@@ -1,0 +1,97 @@
+"""Drills on a cluster that an earlier program has founded, and that is upgraded node by node."""
+
+import json
+
+from drill import GATEWAYS, Drill
+from ledger import PREFIX
+from work import unique
+
+COMMAND_KEYS = 20
+
+
+class Upgrade(Drill):
+    def __init__(self, program, folder, layout, earlier_program):
+        super().__init__(earlier_program, folder, layout)
+        self._program, self._earlier_program = program, earlier_program
+
+    async def _upgrade(self):
+        """Returns the placement that the earlier program has chosen. The upgrade itself must not change its ring."""
+        self._begin("the upgrade")
+        await self._require(self._problems)
+        before = await self._placement()
+        for name in (*self._layout.shape.nodes, *GATEWAYS):
+            server = self._cluster.servers[name]
+            if name not in GATEWAYS:
+                await self._cluster.command("node", "drain", name, "--wait", "60s")
+            if not server.child:
+                server.command[0] = self._program
+            elif code := await server.restart_with(self._program):
+                self._report([f"{name} has stopped with {code}"])
+        self._cluster.program = self._program
+        await self._require(self._unexpected_problems)
+        if (epoch := (await self._placement()).epoch) != before.epoch:
+            self._report([f"the ring has gone from epoch {before.epoch} to {epoch} without a command"])
+        return before
+
+    async def _unexpected_problems(self):
+        async for line in self._problems():
+            if "stormo ring set-replicas" not in line:
+                yield line
+
+    def _check_advice(self, before):
+        """`doctor` must name the command if the earlier program has left a risk."""
+        risks = list(self._zone_risks(before))
+        print(*risks, *self._doctor.lines, sep="\n")
+        if risks and self._doctor.commands("shared_zone") != [["ring", "set-replicas", str(self._layout.replicas), "--wait"]]:
+            self._abort_on([f"doctor does not advise set-replicas for shared_zone, although {risks[0]}"])
+
+
+class MovingUpgrade(Upgrade):
+    """The advised change makes the layout safe, and the earlier command line, which is the released Swift client, follows it."""
+
+    async def _examine(self):
+        self._check_advice(await self._upgrade())
+        self._begin("the advised change")
+        await self._follow_advice()
+        await self._check_data()
+        await self._check_earlier_client()
+        await self._check_safety()
+        await self._lose_zone()
+        await self._check_earlier_client()
+        await self._replace_zone()
+
+    async def _check_earlier_client(self):
+        """Each client reads what the other has written."""
+
+        def earlier(*arguments):
+            return self._cluster.command("kv", *arguments, program=self._earlier_program)
+
+        self._begin(f"{self._step}, with the earlier command line")
+        items = map(json.loads, (await earlier("scan", PREFIX, "-o", "jsonl")).splitlines())
+        self._report(self._ledger.wrong_keys({item["key"]: json.loads(item["value"]) for item in items}))
+        for key in map("command/{}".format, range(COMMAND_KEYS)):
+            await self._client.put(key, value := unique())
+            if (found := json.loads(await earlier("get", key))) != value:
+                self._report([f"it reads {found} from {key} instead of {value}"])
+            await earlier("put", key, json.dumps(value := unique()))
+            if (found := (await self._client.get(key)).value) != value:
+                self._report([f"it has put {value} into {key}, which has {found}"])
+
+
+class RestingUpgrade(Upgrade):
+    """The keys are placed safely, so none may move. Only a cluster with zones may be advised to choose other acceptors."""
+
+    async def _examine(self):
+        before = await self._upgrade()
+        if self._layout.has_zones:
+            self._check_advice(before)
+            await self._follow_advice()
+            await self._check_safety()
+        else:
+            self._report([*self._doctor.lines, *self._doctor.zone_notes])
+        if (layout := (await self._placement()).ring.layout) != before.ring.layout:
+            self._report([f"the layout has changed from {before.ring.layout} to {layout}"])
+        for node in (await self._cluster.status())["nodes"]:
+            if copied := node["statistics"]["transfer_ranges_copied_total"]:
+                self._report([f"{node['name']} has copied {copied} ranges"])
+        await self._check_data()
