@@ -75,7 +75,7 @@ import Testing
     @Test func `the documents are there`() {
         for path in [
             "README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "CHANGELOG.md", "LICENSE", "Makefile",
-            ".ci/run",
+            ".ci/run", "SECURITY.md",
             "docs/configuration.md", "docs/internals/README.md", "deploy/stormo.yaml",
         ] {
             #expect(SourceTree.text(path) != nil, "\(path)")
