@@ -139,7 +139,7 @@ extension Schema {
                 ? "integer, \(range.lowerBound) or more" : "\(range.lowerBound) to \(range.upperBound)"
         case .number(let bounds): Self.summary(of: bounds)
         case .text(let text) where text.format == "date-time": "time (RFC 3339)"
-        case .text(let text): text.count.map { "text of up to \($0.upperBound) characters" } ?? "text"
+        case .text(let text): text.count.map { "text of up to \($0.upperBound) bytes" } ?? "text"
         case .words(let words): words.map { "`\($0)`" }.joined(separator: ", ")
         case .list(let element, _): "list of \(element.name ?? element.summary)"
         case .object(let members, let others, _):
