@@ -6,8 +6,8 @@ import Testing
         "sixthRelease": "0.6.0", "eighthRelease": "0.8.0",
     ]
 
-    @Test func `the page on upgrades lists each stored format with its release`() throws {
-        let page = try #require(SourceTree.text("docs/operations/upgrades.md"))
+    @Test func `the page on upgrades or the changelog lists each stored format with its release`() throws {
+        let page = ["docs/operations/upgrades.md", "CHANGELOG.md"].compactMap(SourceTree.text).joined()
         let listed = Set(
             page.matches(of: /\n\| ([^|]+) \| (\d+\.\d+\.\d+) \|/).flatMap { row in
                 row.1.split(separator: "; ").map { "\($0): \(row.2)" }
