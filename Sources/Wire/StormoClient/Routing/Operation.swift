@@ -165,7 +165,6 @@ final class Operation: @unchecked Sendable {
 
     /// Why it must not be sent on a link with this stamp. A write with a window is never sent without the bound on its version.
     func refusal(on link: NodeLink, stamped time: HybridTime) -> ClientError? {
-        if link.isPresumedGone, case .primary = route, isRepeatedByCaller { return .unreachable(link.silenceReport) }
         // A bulk write waits only for nodes that respond. A hung one would turn its refusal into an unknown outcome.
         if let bulkStart, link.isSilent, case .overloaded? = lastError,
             .now() > bulkStart + .milliseconds(timeoutMs / 2)

@@ -178,6 +178,9 @@ final class RouterEngine: @unchecked Sendable {
         guard let link = target == nil ? direct : open.chooseForwarder(for: operation),
             let connection = link.connection, let node = link.nodeID
         else { return noNode(operation, now) }
+        if link.isPresumedGone, case .primary = operation.route, operation.isRepeatedByCaller {
+            return fail(operation, .unreachable(silenceReport(for: operation, at: link, now)))
+        }
         let time = time ?? clock.now()
         if let refusal = operation.refusal(on: link, stamped: time) { return fail(operation, refusal) }
         guard operation.largeBytes == 0 || link.takesLargeWrite else { return hold(operation, for: link, now) }
