@@ -135,13 +135,17 @@ package struct Availability: Sendable {
         // An election and a smaller in-sync set both need a write of the partition's register.
         let register = PartitionConfiguration.key(PartitionID(topic: topic.id, index: partition.index))
         let canChange = partition.inSync.contains {
-            nodes[$0] != .down && (partition.inSync.count == 1 || nodes.isReached($0))
-                && serves(register, .coordinate, from: $0)
+            nodes[$0] != .down && !nodes.oneWay.contains($0) && serves(register, .coordinate, from: $0)
         }
+        // Clients find a partition through any node, and the others cannot read what only a node with a closed port completes.
+        if !nodes.oneWay.isEmpty, !without(nodes.oneWay).serves(register, .read) { return .unavailable }
         guard partition.extent != nil else {
             let (primary, isLate) = (nodes[partition.primary], answers.lateNodes.contains(partition.primary))
             if primary == .unknown || primary != .down && isLate { return .unknown }
-            return canChange ? .electing : .unavailable
+            // A new primary serves nothing until enough followers have confirmed what it inherited.
+            let usable = partition.replicas.count { nodes[$0] != .down && !nodes.oneWay.contains($0) }
+            let isStuck = primary != .down && usable < topic.inSyncMinimum(of: partition)
+            return canChange && !isStuck ? .electing : .unavailable
         }
         let isBlocked = !canChange && partition.inSync.contains { !nodes.meets(.append, $0) }
         if isBlocked || nodes[partition.primary] == .hung || margin(of: partition, in: topic) < 0 {

@@ -27,6 +27,8 @@ package struct NodeConditions: Sendable {
     private var conditions: [NodeID: Condition] = [:]
     /// The nodes that send their clients to others.
     private(set) var withdrawn: Set<NodeID> = []
+    /// The nodes that reach others, and that none reaches. They coordinate keys, but lead no partition that has followers.
+    private(set) var oneWay: Set<NodeID> = []
     private var unreached: [NodeID: Set<NodeID>] = [:]
 
     /// All of these work, and reach each other.
@@ -53,6 +55,8 @@ package struct NodeConditions: Sendable {
             let reached = answers.farSides[node] ?? alive.filter { matrix.reaches(node, $0) }
             unreached[node] = Set(conditions.keys).subtracting(reached).subtracting([node])
         }
+        let isCutFromAll = { [unreached] (node: NodeID) in unreached.allSatisfy { $0 == node || $1.contains(node) } }
+        oneWay = Set(unreached.filter { $1.count < unreached.count - 1 && isCutFromAll($0) }.keys)
     }
 
     private static func condition(by statistics: NodeStatistics) -> Condition {
@@ -95,11 +99,6 @@ package struct NodeConditions: Sendable {
 
     /// Whether some nodes that are up do not reach each other.
     package var hasCuts: Bool { unreached.values.contains { !$0.isEmpty } }
-
-    /// Whether any other node reaches this one. Otherwise it leads no partition that has followers.
-    func isReached(_ node: NodeID) -> Bool {
-        conditions.keys.contains { $0 != node && unreached[$0]?.contains(node) != true }
-    }
 
     /// How many of the nodes meet a need, and are reached by `coordinator`. A follower also has to reach its primary.
     func count(_ nodes: [NodeID], meeting need: Need, from coordinator: NodeID) -> Int {

@@ -106,7 +106,7 @@ def usable_partitions(truth):
     doubtful = {request.subject for request, errors in truth.attempts.items() if any(errors) or not errors}
     return [
         request for request in truth.attempts
-        if request.kind == "publish" and request.subject not in doubtful and not truth.has_failed(request.registers)
+        if request.kind == "publish" and request.subject not in doubtful and not truth.has_lost(request.registers)
     ]
 
 
@@ -117,7 +117,7 @@ def check_named_queues(truth, view, problems):
             yield Finding(MISSED, view, f"no queue_unavailable names {request.subject}, whose receives fail: {truth.attempts[request][-1]}")
     for request, errors in truth.attempts.items():
         # A receive that succeeds may have skipped a partition.
-        is_whole = errors and not any(errors) and not truth.has_failed(request.registers, KEY_REQUESTS + PARTITION_REQUESTS)
+        is_whole = errors and not any(errors) and not truth.has_lost(request.registers, KEY_REQUESTS + PARTITION_REQUESTS)
         if request.kind == "receive" and request.subject in words and is_whole:
             yield Finding(BLAME, view, f"queue_unavailable names {request.subject}, which works")
 

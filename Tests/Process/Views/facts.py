@@ -85,6 +85,11 @@ class Truth:
         """Whether a request has failed for a key with one of these replica sets."""
         return any(any(errors) for request, errors in self.attempts.items() if request.kind in kinds and request.replicas in replica_sets)
 
+    def has_lost(self, registers, kinds=KEY_REQUESTS):
+        """Nodes read registers themselves, so a node with a closed port is no part of their majority, although clients can use it for keys."""
+        out = self.having(Kind.KILLED, Kind.FROZEN, Kind.CLOSED_PORT)
+        return self.has_failed(registers, kinds) or any(2 * len(replicas - out) <= len(replicas) for replicas in registers)
+
     def lost_without(self, node):
         """Returns the writes that have a majority now, and certainly fail if this node stops too."""
         cut = {frozenset(fault.culprits) for fault in self.faults if fault.kind == Kind.CUT_LINK}
