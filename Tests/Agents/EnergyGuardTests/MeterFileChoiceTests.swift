@@ -95,6 +95,22 @@ struct MeterFileChoiceTests {
         #expect(abs(added.kwh - sum) < 0.001)
     }
 
+    /// The hours 1 to 24 stand for a file that ends each day with 00:00 of the same date.
+    @Test(arguments: [0...23, 1...24]) func `a day that follows itself stays on its date`(hours: ClosedRange<Int>)
+        throws
+    {
+        func text(factors: [Int]) -> String {
+            let rows = zip([14, 15, 15, 16], factors).flatMap { day, factor in
+                hours.map { "2025-01-\(day) \($0 % 24):00,\(factor * (1 + ($0 + day) % 2))\n" }
+            }
+            return "Time,Usage (kWh)\n" + rows.joined()
+        }
+        let repeated = try MeterFiles.read(text(factors: [1, 1, 1, 2])).summary
+        #expect(repeated.floors[0].days.map(\.kwh) == [36, 36, 72] && repeated.skipped == 0)
+        let added = try MeterFiles.read(text(factors: [1, 1, 3, 2]), ["same-time": "add"]).summary
+        #expect(added.floors[0].days.map(\.kwh) == [36, 144, 72])
+    }
+
     @Test func `a register cannot be added, and loses no energy with the times that are left out`() throws {
         let rows = (0..<48).map { "2026-11-\(16 + $0 / 24) \($0 % 24):00,\(5_000 + 2 * $0)" }
         let text =

@@ -272,7 +272,7 @@ struct MeterPlan: Sendable {
             }
             if part.traits.conflicts.count > 0 {
                 findings.warnings.append(
-                    "\(part.traits.conflicts.count) rows of \(part.name) have the time of another, such as line \(part.traits.conflicts.lines[1])."
+                    "\(part.traits.conflicts.count) values of \(part.name) have the time of another, as in line \(part.traits.conflicts.lines[1])."
                 )
             }
         }

@@ -42,8 +42,10 @@ struct SameTimeRule {
                 "\(Self.reason(candidate)), as most rows do, so they may be of several meters or lack a part of their time",
                 choices)
         }
+        let date = EnergyTime.text(candidate.traits.conflicts.firstMs, zone: options.zone).prefix(10)
         findings.ask(
-            "L\(Self.reason(candidate).dropFirst()). Such times are left out as missing, \(count) in all.", choices)
+            "L\(Self.reason(candidate).dropFirst()). The file has \(count) such times, the first on \(date). They are left out as missing.",
+            choices)
         return .skip
     }
 

@@ -28,8 +28,8 @@ struct SeriesTraits {
     private(set) var isWhole = true
     /// The lengths that the file states for its intervals, up to a few.
     private(set) var lengthsMs: Set<Int64> = []
-    /// Points that have the time of the one before and another value, and the lines of the first pair.
-    private(set) var conflicts: (count: Int, lines: [Int]) = (0, [])
+    /// Points that have the time of the one before and another value, and the lines and the time of the first pair.
+    private(set) var conflicts: (count: Int, lines: [Int], firstMs: Int64) = (0, [], 0)
     /// Points that repeat the one before.
     private(set) var repeats = 0
     /// What ``FinestCursor`` found.
@@ -166,9 +166,8 @@ struct SeriesTraits {
             repeats += 1
             return
         }
-        conflicts = (
-            conflicts.count + 1, conflicts.lines.isEmpty ? [Int(previous.line), Int(point.line)] : conflicts.lines
-        )
+        if conflicts.count == 0 { conflicts = (0, [Int(previous.line), Int(point.line)], point.ms) }
+        conflicts.count += 1
     }
 
     private mutating func addChange(from previous: SeriesPoint, to point: SeriesPoint, zone: CivilZone) {

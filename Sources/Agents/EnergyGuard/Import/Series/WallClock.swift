@@ -17,6 +17,8 @@ struct WallClock: Sendable {
 
     private let isNewestFirst: Bool
     private var last: (localMs: Int64, ms: Int64)?
+    /// The last local midnight that a row showed as the start of its day, and whether the last row showed it again.
+    private var midnight: (localMs: Int64, isRepeated: Bool)?
     /// Whether the rows have begun the repeated hour again.
     private var isInSecondPass = false
     /// Whether a time of the repeated hour has come twice.
@@ -33,17 +35,30 @@ struct WallClock: Sendable {
     /// Returns nil for a time that the clocks skipped.
     mutating func place(_ shownMs: Int64, in zone: CivilZone) -> Placement? {
         var localMs = shownMs
+        let correction = correctionOfMidnight(before: shownMs, in: zone)
+        midnight?.isRepeated = false
         // Some files end a day with 00:00 of the same date.
         if !isNewestFirst, let last, localMs % CivilTime.dayMs == 0,
             (22 * 3_600_000..<CivilTime.dayMs).contains(last.localMs - localMs)
         {
+            if midnight?.localMs == localMs { midnight?.isRepeated = true }
             localMs += CivilTime.dayMs
+        } else if localMs % CivilTime.dayMs == 0 {
+            midnight = (localMs, false)
         }
-        let placement =
+        var placement =
             steadyOffsetMs(at: localMs, in: zone).map { Placement(ms: localMs - $0) }
             ?? placeNearChange(localMs, in: zone)
+        if let correction { placement?.correction = correction }
         if let placement { last = (localMs, placement.ms) }
         return placement
+    }
+
+    /// A second 00:00 of one date does not end that day if the day then begins again.
+    private func correctionOfMidnight(before shownMs: Int64, in zone: CivilZone) -> Correction? {
+        guard let midnight, midnight.isRepeated, let last, (midnight.localMs + 1..<last.localMs).contains(shownMs)
+        else { return nil }
+        return zone.moments(localMs: midnight.localMs).first.map { Correction(fromMs: last.ms, toMs: $0) }
     }
 
     private mutating func steadyOffsetMs(at localMs: Int64, in zone: CivilZone) -> Int64? {
