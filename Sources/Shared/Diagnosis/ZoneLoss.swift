@@ -1,3 +1,4 @@
+import StormoClient
 import Wire
 
 /// Says what the loss of one zone would cost a healthy cluster. That is a problem if the same nodes allow better, and otherwise a note.
@@ -13,6 +14,12 @@ package struct ZoneLoss {
             .map { (name: $0.key, nodes: $0.value.map(\.id)) }
         if ring.next == nil, ring.replicas > 2 { judgeKeys(of: ring, zones, model.healthy) }
         judgePartitions(of: (try? answers.topics.get()) ?? [], ring.layout, zones)
+        guard let unzoned = zones.first(where: \.name.isEmpty)?.nodes else { return }
+        let labels = NodeLabels(answers.cluster.ringMembers)
+        let names = PartitionNames.list(unzoned.map { labels[$0] }.sorted(), namedMax: 5)
+        notes.append(
+            "the nodes without a zone (\(names)) count as a further zone, so a site that has one of them is not safe to lose"
+        )
     }
 
     private mutating func judgeKeys(of ring: Ring, _ zones: [(name: String, nodes: [NodeID])], _ model: Availability) {

@@ -82,6 +82,11 @@ import Wire
         #expect((found.cluster.ring?.layout.indispensableZone == "a") == (count == 1))
     }
 
+    @Test func `a node that lacks a zone beside others that have one is noted`() {
+        #expect(notes(answers(zones: ["a", "a", "b", "b", ""])).contains { $0.contains("without a zone (n5)") })
+        #expect(notes(answers(zones: ["", "", ""])).isEmpty)
+    }
+
     @Test func `a partition with a majority in one zone moves if it can, and is noted if not`() {
         var wide = topic("t", on: [[1, 2, 3, 4, 5]])
         wide.configuration.replicationFactor = 5
