@@ -92,10 +92,12 @@ package struct DrainCheck {
     }
 
     private var missedWrites: [Obstacle] {
-        answers.statistics.compactMap { report in
+        let down = Availability(answers).members(.down).map { labels[$0] }.sorted()
+        let wait = down.isEmpty ? "" : ", which may need \(down.joined(separator: ", ")) to run"
+        return answers.statistics.compactMap { report in
             guard let pending = (try? report.statistics.get())?[.hintsPending], pending > 0 else { return nil }
             return Obstacle(
-                "\(labels[report.member.id]) still hands over \(Text.grouped(Double(pending))) writes that others have missed"
+                "\(labels[report.member.id]) still hands over \(Text.grouped(Double(pending))) writes that others have missed\(wait)"
             )
         }
     }
