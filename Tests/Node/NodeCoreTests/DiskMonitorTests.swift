@@ -71,9 +71,7 @@ import Wire
     ) throws {
         let scene = try TopicScene()
         func stalled() -> [UInt64?] {
-            (0..<3).map {
-                if case .stats(let stats)? = scene.ask($0, .statsRequest) { stats[.diskStalled] } else { nil }
-            }
+            (0..<3).map { scene.cluster.nodes[$0]?.gauges.first { $0.name == Statistic.diskStalled.name }?.value }
         }
         for node in 0..<3 { scene.cluster.setSync(of: node, toMs: syncMs) }
         write(scene, through: 0, forMs: 5_000)
