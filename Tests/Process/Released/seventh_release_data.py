@@ -37,7 +37,13 @@ def start_nodes(programs, names):
     for name in names:
         flags = ("--zone", ZONES[name], "--replication-factor", str(REPLICAS), "--bootstrap-expect", str(len(ZONES)))
         programs.start(name, "node", "--name", name, "--listen", ADDRESSES[name], "--seeds", SEEDS, "--data", name, *flags)
-    eventually("the cluster is healthy", lambda: programs.attempt("status", "--seeds", SEEDS).returncode == 0)
+    # The release's placement lets the zone a hold a majority, which later programs report.
+    eventually("the cluster works", lambda: problem_kinds(programs) <= {"shared_zone"})
+
+
+def problem_kinds(programs):
+    report = json.loads(programs.attempt("status", "--seeds", SEEDS, "-o", "json").stdout or "{}")
+    return {problem["kind"] for problem in report.get("problems", [{"kind": "no report"}])}
 
 
 def read_placement(gateway, keys):
@@ -165,6 +171,11 @@ def check(programs, fixture):
     assert not problems and found["data"]["keys"].keys() == stored["data"]["keys"].keys(), problems[:40]
     require_ids_resume(gateway, stored["ids"])
     require_claims_hold(gateway, stored)
+    before = read_keys(gateway)
+    assert problem_kinds(programs) == {"shared_zone"}
+    programs.output("ring", "set-replicas", str(REPLICAS), "--wait", "--seeds", SEEDS)
+    eventually("the cluster is healthy", lambda: not problem_kinds(programs))
+    assert read_keys(gateway) == before
     print("the ring, the accounts' copies, the claims and the ids are as stored")
 
 
