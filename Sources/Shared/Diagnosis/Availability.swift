@@ -134,16 +134,15 @@ package struct Availability: Sendable {
     package func state(of partition: PartitionInfo, in topic: TopicInfo) -> PartitionState {
         // An election and a smaller in-sync set both need a write of the partition's register.
         let register = PartitionConfiguration.key(PartitionID(topic: topic.id, index: partition.index))
-        let canChange = partition.inSync.contains {
-            nodes[$0] != .down && !nodes.oneWay.contains($0) && serves(register, .coordinate, from: $0)
-        }
+        func takesPart(_ node: NodeID) -> Bool { nodes[node] != .down && !nodes.oneWay.contains(node) }
+        let canChange = partition.inSync.contains { takesPart($0) && serves(register, .coordinate, from: $0) }
         // Clients find a partition through any node, and the others cannot read what only a node with a closed port completes.
         if !nodes.oneWay.isEmpty, !without(nodes.oneWay).serves(register, .read) { return .unavailable }
         guard partition.extent != nil else {
             let (primary, isLate) = (nodes[partition.primary], answers.lateNodes.contains(partition.primary))
             if primary == .unknown || primary != .down && isLate { return .unknown }
             // A new primary serves nothing until enough followers have confirmed what it inherited.
-            let usable = partition.replicas.count { nodes[$0] != .down && !nodes.oneWay.contains($0) }
+            let usable = partition.replicas.count(where: takesPart)
             let isStuck = primary != .down && usable < topic.inSyncMinimum(of: partition)
             return canChange && !isStuck ? .electing : .unavailable
         }

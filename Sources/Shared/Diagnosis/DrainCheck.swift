@@ -22,6 +22,8 @@ package struct DrainCheck {
     private let labels: NodeLabels
     /// The cluster without them, and without the nodes that cannot be relied on to take over.
     private let model: Availability
+    /// The members that are down already.
+    private let down: [NodeID]
 
     /// A node that is to be stopped.
     package init(_ node: RingMember, _ answers: ClusterAnswers) { self.init([node], answers) }
@@ -32,6 +34,7 @@ package struct DrainCheck {
         self.answers = answers
         labels = NodeLabels(answers.cluster.ringMembers)
         let now = Availability(answers)
+        down = now.members(.down)
         model = now.without(stopping.union(now.nodes.withdrawn).union(now.members(.unknown) + answers.reachedFromHere))
     }
 
@@ -92,8 +95,8 @@ package struct DrainCheck {
     }
 
     private var missedWrites: [Obstacle] {
-        let down = Availability(answers).members(.down).map { labels[$0] }.sorted()
-        let wait = down.isEmpty ? "" : ", which may need \(down.joined(separator: ", ")) to run"
+        let names = down.map { labels[$0] }.sorted()
+        let wait = down.isEmpty ? "" : ", which may need \(names.joined(separator: ", ")) to run"
         return answers.statistics.compactMap { report in
             guard let pending = (try? report.statistics.get())?[.hintsPending], pending > 0 else { return nil }
             return Obstacle(
