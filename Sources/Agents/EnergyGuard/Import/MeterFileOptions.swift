@@ -130,8 +130,8 @@ package struct MeterFileOptions: Sendable {
     var selections: [String] { given[.select]?.split(separator: ";").map(String.init) ?? [] }
 
     /// A choice that adds a condition to `select`.
-    func choice(selecting condition: String, _ meaning: String = "") -> MeterFileRefusal.Choice {
-        .init(.select, (selections + [condition]).joined(separator: ";"), meaning)
+    func choice(selecting condition: String) -> MeterFileRefusal.Choice {
+        .init(.select, (selections + [condition]).joined(separator: ";"), "")
     }
 
     private func parse<Value>(_ name: Name, _ expected: String, _ read: (String) -> Value?) throws(MeterFileRefusal)
