@@ -23,8 +23,8 @@ import time
 from figures_kit import (
     HERE,
     absolute,
+    build_and_machine,
     groups,
-    machine,
     markdown,
     number,
     output,
@@ -167,7 +167,7 @@ def measure(options, folder):
                 ours, theirs = (statistics.median(runs[case, name][system.title]) for system in (native, peers))
                 by_sqs = number(statistics.median(values)) if (values := runs[case, name][sqs.title]) else ""
                 rows.append([case, title, number(ours), number(theirs), f"{ours / theirs:.2f}", by_sqs])
-    return f"Medians of {options.rounds} runs with {options.tasks:,} tasks, on {machine()}.\n\n{markdown(rows)}"
+    return f"Medians of {options.rounds} runs with {options.tasks:,} tasks, with {build_and_machine(options.program)}.\n\n{markdown(rows)}"
 
 
 def main():

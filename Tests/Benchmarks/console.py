@@ -19,8 +19,8 @@ import time
 
 from figures_kit import (
     absolute,
+    build_and_machine,
     local_cluster,
-    machine,
     markdown,
     number,
     positive,
@@ -151,7 +151,7 @@ def main():
     arguments = parser.parse_args()
     with local_cluster(arguments.program, "--apps", "none", STORMO_GATEWAY_ADMIN_TOKEN=TOKEN) as cluster:
         fill(cluster, arguments)
-        print(machine(), markdown(page_rows(cluster, arguments)), sep="\n\n", flush=True)
+        print(build_and_machine(arguments.program), markdown(page_rows(cluster, arguments)), sep="\n\n", flush=True)
         print(f"\n{markdown(search_rows(cluster, arguments))}")
 
 

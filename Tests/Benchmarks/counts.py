@@ -21,8 +21,8 @@ from count_systems import FAILURES, WORKER_WAIT_SECONDS, JetStream, Stormo, unti
 from figures_kit import (
     PAGE,
     absolute,
+    build_and_machine,
     groups,
-    machine,
     markdown,
     number,
     positive,
@@ -186,7 +186,7 @@ def main():
             for title, value in figures.items():
                 runs[title][kind, count].append(value)
     rounds = "One round" if options.rounds == 1 else f"Medians of {options.rounds} rounds"
-    result = f"{rounds} with {options.idle_seconds} s of idling, on {machine()}.\n{notes}\n{table(runs, columns, options.counts)}"
+    result = f"{rounds} with {options.idle_seconds} s of idling, with {build_and_machine(options.program)}.\n{notes}\n{table(runs, columns, options.counts)}"
     print(result)
     if not options.only:
         options.page.write_text(BLOCK.sub(lambda _: f"\n{result}\n", options.page.read_text()))

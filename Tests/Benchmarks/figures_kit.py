@@ -78,10 +78,13 @@ def number(value):
     return f"{rounded:,.0f}" if rounded >= 100 else f"{rounded:g}"
 
 
-def machine():
+def build_and_machine(program):
+    """Names what a table has measured. A program is called shipped only in the folder of `make shipped`."""
+    build = "the shipped" if "guided" in program.resolve().parts else "Stormo"
     model = re.search(r"model name\s*: (.*)", pathlib.Path("/proc/cpuinfo").read_text())
     (kib,) = groups(r"MemTotal:\s+(\d+)", pathlib.Path("/proc/meminfo").read_text())
-    return f"{len(os.sched_getaffinity(0))} CPUs ({model[1] if model else 'unknown model'}) and {int(kib) >> 20} GiB of memory"
+    cpus = f"{len(os.sched_getaffinity(0))} CPUs ({model[1] if model else 'unknown model'})"
+    return f"{build} {output(program, '--version').strip()} on {cpus} and {int(kib) >> 20} GiB of memory"
 
 
 def markdown(rows):

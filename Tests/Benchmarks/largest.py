@@ -16,7 +16,15 @@ import sys
 import tempfile
 import time
 
-from figures_kit import HERE, absolute, machine, markdown, number, positive, progress
+from figures_kit import (
+    HERE,
+    absolute,
+    build_and_machine,
+    markdown,
+    number,
+    positive,
+    progress,
+)
 from many_nodes import Cluster
 
 sys.path.append(str(HERE.parents[1] / "clients/python/src"))
@@ -115,7 +123,7 @@ def main():
         stormo.Client(f"http://{cluster.gateway_address}", token=cluster.token) as client,
     ):
         rows = measure(cluster, client)
-    print(f"On {machine()}.\n\n{markdown([['step', f'{options.nodes} nodes'], *rows])}", end="")
+    print(f"With {build_and_machine(options.program)}.\n\n{markdown([['step', f'{options.nodes} nodes'], *rows])}", end="")
 
 
 if __name__ == "__main__":

@@ -14,7 +14,15 @@ import pathlib
 import statistics
 import tempfile
 
-from figures_kit import HERE, absolute, machine, markdown, number, output, positive
+from figures_kit import (
+    HERE,
+    absolute,
+    build_and_machine,
+    markdown,
+    number,
+    output,
+    positive,
+)
 from packages import CLIENTS, TOOLS, install
 from peer_systems import Nats, Stormo
 from queue_kit import prepare_process
@@ -49,7 +57,7 @@ def main():
         readers = [options.tools / "python/bin/python", "-B", HERE / "ordered_readers.py"]
         urls = [stormo.cluster.url, nats.url]
         rates = json.loads(output(*readers, *urls, options.rounds, options.batches))
-    print(f"Medians of {options.rounds} × {options.batches} batches on {machine()}, with NATS {nats.version}.\n\n{table(rates)}")
+    print(f"Medians of {options.rounds} × {options.batches} batches, with {build_and_machine(options.program)}, beside NATS {nats.version}.\n\n{table(rates)}")
 
 
 main()

@@ -27,7 +27,7 @@ from figures_kit import (
     HERE,
     PAGE,
     absolute,
-    machine,
+    build_and_machine,
     markdown,
     number,
     output,
@@ -168,7 +168,7 @@ def main():
         print(markdown([["CPU time per call ÷ the baseline's", *(TITLES[name] for name in PACKAGES)], *rows]))
         return
     tools = ", ".join(output(tool, "--version").strip().replace(": v", " ") for tool in ("python", "nats-server"))
-    conditions = f"Medians of {options.rounds} × {options.seconds} s on {machine()}, with {tools} and Node {output('node', '-v')[1:-1]}."
+    conditions = f"Medians of {options.rounds} × {options.seconds} s, with {build_and_machine(options.program)}. The others are {tools} and Node {output('node', '-v')[1:-1]}."
     result = f"{conditions}\n\n{markdown([['calls per second (client CPU time per call)', *TITLES.values(), 'asyncio ÷ nats.py'], *rows])}"
     print(result)
     if not options.only:

@@ -20,7 +20,14 @@ import time
 
 from count_systems import FAILURES, JetStream, Stormo, until_done
 from drivers import NODES
-from figures_kit import absolute, machine, markdown, number, positive, progress
+from figures_kit import (
+    absolute,
+    build_and_machine,
+    markdown,
+    number,
+    positive,
+    progress,
+)
 from peer_clients import PeerError
 from queue_kit import prepare_process
 
@@ -143,7 +150,7 @@ def main():
                 log = (system.folder / "servers.log").read_text()[-2000:]
                 raise SystemExit(f"{kind.name} did not recover in {KILL_SECONDS_MAX} s:\n{log}") from None
         rows += [[f"{kind.name} {system.version}", role, number(statistics.median(found)), number(max(found))] for role, found in pauses.items()]
-    print(f"{options.kills} kills for each row, on {machine()}.\n\n{markdown(rows)}")
+    print(f"{options.kills} kills for each row, with {build_and_machine(options.program)}.\n\n{markdown(rows)}")
 
 
 if __name__ == "__main__":

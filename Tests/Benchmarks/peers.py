@@ -25,7 +25,7 @@ from figures_kit import (
     PAGE,
     NoReport,
     absolute,
-    machine,
+    build_and_machine,
     markdown,
     number,
     positive,
@@ -170,7 +170,7 @@ def chart(rates):
 
 def conditions(options):
     data = f"after at most {options.load_seconds} s of loading" if options.large else f"over {options.keys:,} keys"
-    return f"Median (slowest–fastest) of {options.rounds} × {options.seconds} s (gets: {GET_STRETCH * options.seconds} s) {data}, on {machine()}.\n"
+    return f"Median (slowest–fastest) of {options.rounds} × {options.seconds} s (gets: {GET_STRETCH * options.seconds} s) {data}, with {build_and_machine(options.program)}.\n"
 
 
 def parse_options():

@@ -38,7 +38,7 @@ from figures_kit import (
     HERE,
     PAGE,
     absolute,
-    machine,
+    build_and_machine,
     markdown,
     number,
     output,
@@ -297,7 +297,7 @@ def main() -> None:
     sys.path[:0] = map(str, [options.package, *options.tools.glob("python/lib/*/site-packages")])
     average = "means" if options.rtt_ms else "medians"
     rates = f"Rates are of {options.tasks} tasks for {options.seconds} s, with the servers' CPU time per call"
-    parts = [f"Times are {average} of {options.calls} lone calls. {rates}, on {machine()}.\n"]
+    parts = [f"Times are {average} of {options.calls} lone calls. {rates}. They are of {build_and_machine(options.program)}.\n"]
     print(parts[0])
     for table in [sites_table] if options.rtt_ms else [TABLES[name] for name in options.tables]:
         parts.append(asyncio.run(table(options)))

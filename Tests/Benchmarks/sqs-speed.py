@@ -23,7 +23,7 @@ import time
 from figures_kit import (
     PAGE,
     absolute,
-    machine,
+    build_and_machine,
     markdown,
     number,
     output,
@@ -120,7 +120,7 @@ def measure(options, folder):
         # The gateway learns of a key within a second.
         time.sleep(1.1)
         routes = markdown(asyncio.run(compare_routes(cluster, key, options)))
-    return f"Medians of runs with {options.messages:,} messages, on {machine()}.\n\n{routes}"
+    return f"Medians of runs with {options.messages:,} messages, with {build_and_machine(options.program)}.\n\n{routes}"
 
 
 def main():
