@@ -106,7 +106,7 @@ extension PartitionReplicas {
 
     private mutating func refuse(_ read: LeadershipCheck.Read, of partition: Partition, _ context: inout NodeContext) {
         context.counters[.unconfirmedReads] += 1
-        let detail = "no quorum confirms that \(context.identity.name) is primary of partition \(label(partition.id))"
+        let detail = "no quorum confirms the primary of partition \(label(partition.id))"
         switch read {
         case .fetch(let waiting): context.refuse(waiting.channel, waiting.request, .notPrimary, detail)
         case .offset(_, let channel, let request): context.refuse(channel, request, .notPrimary, detail)
