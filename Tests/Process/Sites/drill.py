@@ -176,8 +176,11 @@ class Drill:
         member = self._layout.founders_in(zone)[0]
         for change in (("set-replicas", str(self._layout.replicas + 1)), ("add", spare), ("remove", member), ("replace", member, spare)):
             lines = (await self._cluster.command("ring", *change, "--dry-run")).splitlines()
-            if not any(line.startswith("WARNING") and "zone" in line for line in lines):
-                self._report([f"ring {' '.join(change)} does not warn of a zone's loss"])
+            # Two nodes survive the loss of neither, whatever their zones.
+            leaves_two = change[0] == "remove" and len(self._layout.zones) == 3
+            danger = "while one node is down, keys could not be written" if leaves_two else "the loss of the zone"
+            if not any(line.startswith("WARNING") and danger in line for line in lines):
+                self._report([f"ring {' '.join(change)} gives no warning with '{danger}'"])
 
     # The loss
 
