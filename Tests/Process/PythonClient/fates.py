@@ -26,6 +26,9 @@ GATEWAY_FATES = {
 }
 # Longer than a gateway defers the storing of a response, and than a node takes for a write that has reached it.
 GRACE_SECONDS = 0.3
+# A gateway rightly writes nothing for an attempt that a busy machine has delayed past the window of its write id.
+MISSED_WINDOW = b"missed the window of its write id"
+TRIES = 3
 
 _whole_fleet = threading.Lock()
 
@@ -84,6 +87,8 @@ class Lane:
         self._client = stormo.Client(self._second, token=kit.TOKEN)
         self._http = httpx.Client(base_url=self._second, headers=AUTHORIZATION, timeout=30, trust_env=False)
         self._pool = ThreadPoolExecutor(1)
+        # The body of the response to the last first attempt that did not meet its fate.
+        self.unmet_response = b""
 
     def close(self):
         self._gateway.kill()
@@ -97,6 +102,12 @@ class Lane:
 
     def run(self, case):
         """Returns the call's outcome, or None if the gateway made too few writes for its fate. Raises AssertionError on a breach."""
+        for _ in range(TRIES):
+            if (outcome := self._run_once(case)) or MISSED_WINDOW not in self.unmet_response:
+                break
+        return outcome
+
+    def _run_once(self, case):
         if self._gateway.exit_code is not None:
             self._gateway.start()
         kit.eventually(self._gateway.is_ready)
@@ -146,7 +157,10 @@ class Lane:
         is_met = attempt.finish()
         total = tally.count()
         assert total == during or (outcome == "unknown" and total == 1), f"it {outcome} after {during} effects, and now has {total}"
-        return outcome if is_met else None
+        if is_met:
+            return outcome
+        self.unmet_response = attempt.response_body
+        return None
 
     def _write_conditionally(self, subject):
         self._client.delete(subject.name, if_version=self._client.put(subject.name, "earlier", if_absent=True))
@@ -214,6 +228,11 @@ class FirstAttempt:
         assert not self.request or self._has_ended.wait(kit.PATIENCE_SECONDS), "the rival did not end"
         if self._failure:
             raise self._failure
+
+    @property
+    def response_body(self):
+        """What the gateway answered although it was to be interrupted."""
+        return self._response.result(0)[2]
 
     def finish(self):
         """Lets what is left of the attempt run to its end. Returns whether it has met its fate."""

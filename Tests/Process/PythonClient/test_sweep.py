@@ -66,7 +66,7 @@ def sweep(cluster, node_project, tmp_path):
             for one in (case._replace(write=write) for write in itertools.count(1)) if has_writes else [case]:
                 try:
                     if not (outcome := lane.run(one)):
-                        assert one not in required, "the gateway made too few writes for this fate"
+                        assert one not in required, f"the gateway made too few writes for this fate: {lane.unmet_response!r}"
                         return
                     outcomes[outcome] += 1
                 except (AssertionError, LookupError, OSError, httpx.HTTPError, stormo.StormoError) as error:
