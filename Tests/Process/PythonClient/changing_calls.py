@@ -136,6 +136,8 @@ class Call:
     is_named: bool = False
     # Whether it is its client's first call, which has no write id.
     is_first: bool = False
+    # Whether its effect is a fired record, which leaves the listing at its transaction's commit and reaches the topic afterwards.
+    fires: bool = False
     # Whether it changes what all subjects share.
     is_global: bool = False
     packages: tuple = field(default=("python", "typescript"))
@@ -286,7 +288,7 @@ TOPICS = [
     named("publish_later without an id", Subject.create_topic, lambda s: s.perform("publish_later", s.name, 1, delay=3600),
           Subject.count_scheduled, method="publish_later"),
     named("publish_later that fires", Subject.create_topic, lambda s: s.perform("publish_later", s.name, 1, delay=0.1),
-          Subject.count_fired, method="publish_later"),
+          Subject.count_fired, method="publish_later", fires=True),
     Call(
         "publish_many_later", Subject.create_topic, lambda s: s.perform("publish_many_later", s.name, [stormo.DelayedRecord(1, at=FAR_OFF)]),
         Subject.count_scheduled,

@@ -148,7 +148,7 @@ class Lane:
         outcome = "returned" if not error else "unknown" if error["name"] == "OutcomeUnknown" else "refused"
         assert attempt.request, "the call sent no request that could change anything"
         assert ("first=w2." in attempt.request.target) == call.is_named, f"it began with {attempt.request.target}"
-        during = tally.count()
+        during = kit.eventually(tally.count) if call.fires and outcome == "returned" else tally.count()
         assert during <= (outcome != "refused"), f"it {outcome} after {during} effects: {error}"
         # A rival may undo an effect that came just after it had looked.
         assert during == 1 or outcome != "returned" or case.has_rival, "it returned without an effect"
