@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
 """Measures whether the rate on one busy key returns after a stall, on three distant sites.
 
-    unshare --net Tests/Benchmarks/backlog.py .build/release/stormo
+    unshare --net .build/python/bin/python Tests/Benchmarks/backlog.py .build/release/stormo
 
 Clients at one site repeat a call through the Python package, with pauses of up to a second. Two nodes are then frozen for two seconds.
-The script needs root, and exits with 1 if a rate is below four fifths of the earlier one ten seconds after the stall."""
+The script needs root and httptools, and exits with 1 if a rate is below four fifths of the earlier one ten seconds after the stall."""
 
 import argparse
 import asyncio
