@@ -1,8 +1,10 @@
 """HAProxy and nginx with the configurations that users get, before gateways with HTTPS. Only addresses and folders are replaced."""
 
 import contextlib
+import csv
 import re
 import shutil
+import socket
 import ssl
 
 import httpx
@@ -72,18 +74,31 @@ def running(kind, folder, gateway_ports):
     else:
         shipped = (kit.PROJECT / "deploy/haproxy/haproxy.cfg").read_text()
         (folder / "haproxy.cfg").write_text(replace_all(shipped, {"bind :8443": f"bind 127.0.0.1:{port}", "stormo-relay": f"relay-{port}", **addresses}))
-        process = kit.Process(["/usr/sbin/haproxy", "-db", "-f", folder / "haproxy.cfg"], folder / "haproxy.log")
+        (folder / "stats.cfg").write_text(f"global\n    stats socket {folder}/stats.sock\n")
+        process = kit.Process(["/usr/sbin/haproxy", "-db", "-f", folder / "haproxy.cfg", "-f", folder / "stats.cfg"], folder / "haproxy.log")
     try:
         with connect(f"https://localhost:{port}", folder) as http:
             kit.eventually(lambda: process.exit_code is not None or is_balanced(http))
             assert process.exit_code is None, process.log.read_text()
+            if kind == "haproxy":
+                # Until a check has passed, a single failure takes a gateway out.
+                kit.eventually(lambda: set(check_states(folder).values()) == {"UP"})
             yield http
     finally:
         process.kill()
 
 
+def check_states(folder, server="gateway-"):
+    """Returns HAProxy's states of the servers with this prefix, by backend and server: `UP`, `UP 7/8` after one failed check, or `DOWN`."""
+    with socket.socket(socket.AF_UNIX) as stats:
+        stats.connect(str(folder / "stats.sock"))
+        stats.sendall(b"show stat\n")
+        with stats.makefile() as table:
+            return {(row["# pxname"], row["svname"]): row["status"] for row in csv.DictReader(table) if row["svname"].startswith(server)}
+
+
 def is_balanced(http):
-    """Returns whether both gateways get requests and streams, for which HAProxy has separate checks."""
+    """Returns whether both gateways get requests and streams, for which HAProxy has separate backends."""
     with contextlib.suppress(httpx.TransportError):
         kinds = [{}, {"Accept": "text/event-stream"}]
         return all({http.get("/ready", headers=kind).headers.get("X-Served-By") for _ in range(2)} == {"g0", "g1"} for kind in kinds)

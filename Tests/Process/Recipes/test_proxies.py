@@ -6,10 +6,12 @@ import json
 import random
 import re
 import select
+import signal
 import socket
 import ssl
 import time
 
+import httpx
 import kit
 import proxies
 import pytest
@@ -94,6 +96,27 @@ def fetch(method, path, body, **headers):
     return f"fetch('{path}', {{ ...{options}, signal: window.leaving?.signal }}).then(({{ status }}) => status, () => 0)"
 
 
+@contextlib.contextmanager
+def frozen(*gateways):
+    for gateway in gateways:
+        gateway.child.send_signal(signal.SIGSTOP)
+    try:
+        yield
+    finally:
+        for gateway in gateways:
+            gateway.child.send_signal(signal.SIGCONT)
+
+
+@contextlib.contextmanager
+def watches(proxy, key):
+    """Yields the lines of two streams, by the gateway that serves each."""
+    with contextlib.ExitStack() as stack:
+        streams = [stack.enter_context(proxy.stream("GET", f"/watch?key={key}")) for _ in range(2)]
+        lines = {stream.headers["X-Served-By"]: stream.iter_lines() for stream in streams}
+        assert set(lines) == {"g0", "g1"}
+        yield lines
+
+
 def test_a_browser_follows_more_than_six_streams_and_none_is_buffered(proxy, client, browser, kind):
     keys = [f"{kind}/{number}" for number in range(STREAMS)]
     paths = [client.stream_ticket(f"/watch?key={key}").path for key in keys]
@@ -171,10 +194,51 @@ def test_a_large_binary_value_passes(proxy, browser, size):
     assert browser.evaluate(fetch("PUT", "/kv/large", {"value_base64": text})) == 200
 
 
+@pytest.mark.parametrize("kind", ["haproxy"])
+def test_gateways_that_miss_a_check_keep_their_streams_and_requests(proxy, secure):
+    with watches(proxy, "paused") as streams:
+        with frozen(*secure.gateways):
+            kit.eventually(lambda: "UP" not in proxies.check_states(secure.folder).values())
+            response = kit.in_background(lambda: proxy.put("/kv/paused", json={"value": "awake"}, headers={"If-None-Match": "*"}))
+        assert response().status_code == 200
+        for lines in streams.values():
+            assert any("awake" in line for line in lines)
+
+
+@pytest.mark.parametrize("kind", ["haproxy"])
+def test_a_gateway_that_stays_silent_loses_its_streams_and_requests_until_it_wakes(proxy, secure):
+    with watches(proxy, "silent") as streams, frozen(secure.gateways[0]):
+        # The first of these requests precede the verdict of the checks, and must pass too.
+        assert [proxy.get("/ready").headers["X-Served-By"] for _ in range(2)] == ["g1", "g1"]
+        kit.eventually(lambda: set(proxies.check_states(secure.folder, "gateway-1").values()) == {"DOWN"})
+        with pytest.raises(httpx.TransportError) as ended:
+            list(streams["g0"])
+        assert not isinstance(ended.value, httpx.TimeoutException)
+        assert proxy.put("/kv/silent", json={"value": "served"}).status_code == 200
+        assert any("served" in line for line in streams["g1"])
+    kit.eventually(lambda: proxies.is_balanced(proxy))
+
+
+def test_haproxy_takes_a_stopping_gateway_out_within_its_drain():
+    shipped = (kit.PROJECT / "deploy/haproxy/haproxy.cfg").read_text()
+    setting = (kit.PROJECT / "docs/configuration.md").read_text().partition("### gateway.drain")[2]
+    drain_ms = 1000 * int(re.search(r"default `(\d+)s`", setting)[1])
+    checks = re.findall(r"default-server check inter (\d+)ms fastinter (\d+)ms fall (\d+) ", shipped)
+    assert len(checks) == shipped.count("default-server check")
+    assert max(int(inter) + int(fastinter) * (int(fall) - 1) for inter, fastinter, fall in checks) < drain_ms
+
+
+def test_each_server_of_haproxy_tracks_its_own_gateway():
+    shipped = (kit.PROJECT / "deploy/haproxy/haproxy.cfg").read_text()
+    for backend in shipped.split("\nbackend ")[1:]:
+        for name, options in re.findall(r"(?m)^ +server (gateway-\d+) \S+ ?(.*)", backend):
+            assert options == ("" if "default-server check" in backend else f"track gateways/{name}")
+
+
 def test_haproxy_admits_as_many_streams_as_its_gateways_have_connections():
     shipped = (kit.PROJECT / "deploy/haproxy/haproxy.cfg").read_text()
     setting = (kit.PROJECT / "docs/configuration.md").read_text().partition("### gateway.connections-max")[2]
     connections = int(re.search(r"at most (\d+)", setting)[1])
     streams = shipped.partition("\nbackend streams\n")[2]
-    assert int(re.search(r"default-server .* maxconn (\d+)", streams)[1]) == connections
+    assert int(re.search(r"default-server .*maxconn (\d+)", streams)[1]) == connections
     assert int(re.search(r"(?m)^ +maxconn (\d+)", shipped)[1]) == connections * streams.count("\n    server ")
