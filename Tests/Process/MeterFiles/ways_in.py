@@ -11,8 +11,9 @@ import subprocess
 import sys
 import tempfile
 import urllib.error
+import urllib.parse
 import urllib.request
-from datetime import datetime
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 TESTS = Path(__file__).resolve().parents[2]
@@ -24,6 +25,7 @@ FILES = TESTS / "Agents/MeterFiles"
 ZONE = "Australia/Adelaide"
 TOKEN = "the-token-of-this-test"
 REFUSED = 78
+PAGE_MAX = 1000
 
 
 def upload(gateway, path, floor):
@@ -38,7 +40,14 @@ def upload(gateway, path, floor):
 
 
 def readings(gateway, floor):
-    return [{**item, "piano": None} for item in gateway.get(f"/floors/{floor}/readings?limit=1000")["items"]]
+    """Returns all of a floor's readings, newest first. The route's bounds are inclusive, and its times have milliseconds."""
+    items, query = [], {"limit": PAGE_MAX}
+    while True:
+        page = gateway.get(f"/floors/{floor}/readings?{urllib.parse.urlencode(query)}")["items"]
+        items += [{**item, "piano": None} for item in page]
+        if len(page) < PAGE_MAX:
+            return items
+        query["to"] = (datetime.fromisoformat(page[-1]["timestamp"]) - timedelta(milliseconds=1)).isoformat()
 
 
 def times(gateway, floor):
@@ -79,6 +88,17 @@ def check_sample(programs, gateway, path, floor):
     eventually(f"{path.name} is replayed", lambda: times(gateway, floor + 3) == expected)
     programs.kill("replay")
     return True
+
+
+def check_long_file(programs, gateway):
+    """A backfill leaves out up to a week, depending on the weekday. Three weeks of quarter hours fill more than a page on every day."""
+    path, floor, rows = programs.folder / "three weeks.csv", 20, 21 * 96
+    start = datetime(2025, 6, 2, tzinfo=UTC)
+    lines = (f"{(start + timedelta(minutes=15 * row)).isoformat()},{1000 + row / 4}\n" for row in range(rows))
+    path.write_text("Time,Meter reading (kWh)\n" + "".join(lines))
+    assert check_sample(programs, gateway, path, floor)
+    uploaded, imported, filled, replayed = (len(readings(gateway, floor + way)) for way in range(4))
+    assert uploaded == imported == replayed == rows >= filled > rows - 7 * 96, (uploaded, imported, filled, replayed)
 
 
 def answer_at_terminal(programs, path, floor, answers):
@@ -135,6 +155,7 @@ def main():
         samples = [path for folder in ("samples", "doubtful") for path in sorted((FILES / folder).iterdir()) if path.name != "expected.json"]
         read = [check_sample(programs, gateway, path, 100 + 4 * index) for index, path in enumerate(samples)]
         assert 2 * sum(read) > len(samples), "refusing every file would satisfy the rest"
+        check_long_file(programs, gateway)
         check_terminal(programs, gateway)
         check_answers_as_flags(programs, gateway)
         check_flag_and_unknown_zone(programs)
