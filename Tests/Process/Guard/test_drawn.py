@@ -7,6 +7,7 @@ import dataclasses
 import os
 import random
 import signal
+import subprocess
 import time
 from concurrent.futures import ThreadPoolExecutor
 
@@ -109,7 +110,7 @@ def test_no_descendant_outlives_its_lease(environment, tmp_path, pytestconfig):
         with Scene(environment, folder) as scene:
             try:
                 play(case, scene)
-            except AssertionError as error:
+            except (AssertionError, subprocess.TimeoutExpired) as error:
                 return f"{str(error).splitlines()[0]}: {case}\n{scene.text()}"
         return None
 
