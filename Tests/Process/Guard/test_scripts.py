@@ -7,7 +7,7 @@ import shlex
 import signal
 
 import pytest
-from scene import PATIENCE_SECONDS, children, eventually, is_running
+from scene import PATIENCE_SECONDS, children, eventually, is_running, read, send
 
 KINDS = ["lock", "work"]
 
@@ -25,6 +25,37 @@ def test_a_worker_that_is_killed_while_it_starts_commands_leaves_none(scene):
         eventually("a command appears", lambda worker=worker: len(children(worker.pid)) > 1, pause=0)
         worker.kill()
     eventually("no process is left", lambda: not scene.processes())
+
+
+def signal_new_children(worker, number, until):
+    """Looks without a pause, so that some signals arrive before a guard's `exec`. Returns the children, which each got one signal."""
+    signalled = set()
+
+    def signal_and_check():
+        for child in set(children(worker.pid)) - signalled:
+            send(child, number)
+            signalled.add(child)
+        return until()
+
+    eventually("the worker has handled all jobs", signal_and_check, pause=0)
+    return signalled
+
+
+@pytest.mark.parametrize("concurrency", ["1", "4"])
+def test_a_guard_that_is_suspended_as_it_starts_goes_on_but_a_daemon_does_not(scene, concurrency):
+    scene.fill_queue(100)
+    worker = scene.start(*scene.holder("work", "--concurrency", concurrency), "sh", "-c", "setsid sleep 900 & echo >> jobs")
+    suspended = signal_new_children(worker, signal.SIGSTOP, until=lambda: len(scene.text("jobs")) >= 100)
+    daemons = suspended.intersection(scene.processes("sleep"))
+    assert daemons
+    eventually("the daemons are suspended", lambda: all("State:\tT" in read(f"/proc/{pid}/status") for pid in daemons))
+
+
+def test_a_guard_that_is_killed_as_it_starts_ends_its_attempt(scene):
+    scene.fill_queue(100)
+    worker = scene.start(*scene.holder("work", "--concurrency", "4", "--count", "100", "-o", "json"), "sleep", "900")
+    signal_new_children(worker, signal.SIGKILL, until=lambda: worker.poll() is not None)
+    assert worker.returncode == 0 and json.loads(scene.text()[scene.text().index("{") :]) == {"succeeded": 0, "failed": 100}
 
 
 @pytest.mark.parametrize("kind", KINDS)
