@@ -11,7 +11,7 @@ struct EnergyBackfillCommand: AsyncParsableCommand {
         commandName: "backfill", abstract: "Fill the past of floors, so that what is usual is known at once.",
         discussion: """
             The readings are synthetic, or those of a meter file, moved so that the last one is now and the days of the week are the same: \
-            of a file of ten days a week is taken. Floors that have readings are filled \
+            up to a week of a long file's last readings may be left out. Floors that have readings are filled \
             up to their first one.
 
               stormo energy backfill --floors 1-3 --days 60
