@@ -73,19 +73,7 @@ package final class Simulator: ClusterObserver, ClusterDriver {
             count: scenario.allNodes, initialMembers: scenario.nodes, seed: network.number(), limits: scenario.limits,
             zones: scenario.zones, uncompactedNode: scenario.logs?.hasBitRot == true ? 1 : nil)
         cluster.isTracing = isTracing
-        var features: ProtocolFeatures = scenario.logs?.hasBitRot == true ? .batchRepair : []
-        if scenario.transactions != nil || [.backups, .queues].contains(scenario.workload) {
-            features.insert(.transactions)
-        }
-        // The other seeds stand for a rolling upgrade, during which no batch is deferred.
-        if features.contains(.transactions), scenario.seed % 3 != 0 { features.insert(.fourthRelease) }
-        if scenario.limits.partitions.turnsMax == 1, scenario.seed % 3 != 0 { features.insert(.fourthRelease) }
-        if features.contains(.fourthRelease) || scenario.slowerDisk != nil || scenario.distantNode != nil {
-            features.insert(.sixthRelease)
-        }
-        if scenario.limits.partitions.emptiedBatchAgeMs < 1_000 { features.insert(.sixthRelease) }
-        if features.contains(.sixthRelease) { features.insert(.seventhRelease) }
-        if !features.isEmpty { cluster.features = features.union(.rollback) }
+        cluster.features = .known
         cluster.tracesDetails = true
         cluster.batchesFrames = scenario.batchesFrames
         cluster.skipsIdleTicks = scenario.limits.idleTickMs > 0

@@ -11,7 +11,7 @@ package final class TransactionCluster {
         nodes: Int = 3, members: Int? = nil, seed: UInt64 = 1, limits: CoreLimits = CoreLimits(), zones: Int = 1
     ) {
         let cluster = VirtualCluster(count: nodes, initialMembers: members, seed: seed, limits: limits, zones: zones)
-        self.init(cluster, features: [.rollback, .transactions])
+        self.init(cluster, features: .known)
     }
 
     /// The nodes of `cluster` have just started.

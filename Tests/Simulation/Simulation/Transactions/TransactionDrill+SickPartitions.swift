@@ -6,7 +6,6 @@ extension TransactionDrill {
     /// A cluster of this release whose partition has one record.
     func currentScene() -> TransactionCluster {
         let scene = TransactionCluster(seed: seed)
-        scene.cluster.features = [.rollback, .transactions, .fourthRelease]
         _ = scene.ask(.transact(scene.increment([], publishing: true)))
         return scene
     }

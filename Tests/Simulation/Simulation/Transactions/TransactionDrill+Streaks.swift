@@ -7,7 +7,6 @@ extension TransactionDrill {
     func loseCarriedRelease() -> String? {
         // The attempt must time out before other nodes finish the earlier plan.
         let scene = TransactionCluster(seed: seed, limits: shortLimits)
-        scene.cluster.features = [.rollback, .transactions, .fourthRelease]
         let count = scene.runStreak(on: keys)
         scene.stallRounds(on: keys[0].bytes, at: 0, forMs: 2_500, losing: true)
         guard scene.ask(.transact(scene.increment(keys)))?.transacted == nil else { return "a lost hold succeeded" }
