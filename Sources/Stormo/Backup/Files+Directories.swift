@@ -1,10 +1,5 @@
 import CommandKit
-
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Musl
-#endif
+import Glibc
 
 /// Operations on directories that backups need.
 extension Files {

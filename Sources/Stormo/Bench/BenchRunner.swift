@@ -1,4 +1,5 @@
 import CommandKit
+import Glibc
 import Logging
 import Settings
 import StormoClient
@@ -6,12 +7,6 @@ import Synchronization
 import Telemetry
 import Wire
 import WireTransport
-
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Musl
-#endif
 
 /// Runs a benchmark as the settings say, and prints its report.
 struct BenchRunner: Sendable {

@@ -1,11 +1,6 @@
+import Glibc
 import Wire
 import WireTransport
-
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Musl
-#endif
 
 /// Sends requests on some connections, each time when the last answer is there. One thread waits for all of them:
 /// what measures must cost less than what is measured.

@@ -1,8 +1,4 @@
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Musl
-#endif
+import Glibc
 
 /// How the system shares its processors between this process and others (sched(7)).
 enum BatchScheduling {

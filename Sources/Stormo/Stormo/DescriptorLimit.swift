@@ -1,8 +1,4 @@
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Musl
-#endif
+import Glibc
 
 /// How many files and connections this process may have open (getrlimit(2), `RLIMIT_NOFILE`).
 enum DescriptorLimit {

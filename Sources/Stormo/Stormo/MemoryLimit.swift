@@ -1,11 +1,6 @@
 import CommandKit
+import Glibc
 import Settings
-
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Musl
-#endif
 
 /// The memory that the system grants this process.
 enum MemoryLimit {

@@ -3,18 +3,13 @@ import Backup
 import Certificates
 import CommandKit
 import Commands
+import Glibc
 import NodeShell
 import Settings
 import StormoClient
 import Telemetry
 import Wire
 import WireTransport
-
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Musl
-#endif
 
 /// The program that people run.
 package enum Program {

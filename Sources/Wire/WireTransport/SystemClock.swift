@@ -1,8 +1,4 @@
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Musl
-#endif
+import Glibc
 
 /// This host's clocks: the only place where a process reads the time.
 package enum SystemClock {

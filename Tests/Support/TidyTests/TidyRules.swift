@@ -7,7 +7,7 @@ enum TidyRules {
     static let linesMax = 600
 
     /// What the folders of deterministic code may import. They decide and do nothing, so they need neither sockets nor
-    /// files, clocks, loggers or locks; `Glibc` and `Musl` are there for mathematics.
+    /// files, clocks, loggers or locks; `Glibc` is there for mathematics.
     static let allowedImports: [(folder: String, modules: Set<String>, instead: String)] = [
         ("Sources/Wire/Wire", ["CLZ4"], "bytes in, values out: I/O belongs to Sources/Wire/WireTransport"),
         (
@@ -22,11 +22,11 @@ enum TidyRules {
             "give outputs and let Sources/Node/NodeShell act on them"
         ),
         (
-            "Sources/Agents/DroneDispatch/Rules", ["Glibc", "Musl"],
+            "Sources/Agents/DroneDispatch/Rules", ["Glibc"],
             "rules are pure functions: I/O belongs to the application's other folders"
         ),
         (
-            "Sources/Agents/EnergyGuard/Rules", ["Glibc", "Musl", "JSON", "Wire", "TimeZones"],
+            "Sources/Agents/EnergyGuard/Rules", ["Glibc", "JSON", "Wire", "TimeZones"],
             "rules are pure functions: I/O belongs to the application's other folders"
         ),
     ]

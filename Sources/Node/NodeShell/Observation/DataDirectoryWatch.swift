@@ -1,8 +1,4 @@
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Musl
-#endif
+import Glibc
 
 /// Notices that the data directory of a running node was deleted, moved or replaced. The node keeps writing to the files that it has
 /// open, so no write fails, but a restart would not find them.

@@ -1,12 +1,7 @@
 import CommandKit
+import Glibc
 import NodeStorage
 import Wire
-
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Musl
-#endif
 
 /// A data directory in which no node runs, and none can start while this object lives. It is only ever read.
 final class StoppedDirectory {

@@ -1,14 +1,9 @@
 import CommandKit
+import Glibc
 import QueueCore
 import Settings
 import StormoClient
 import Wire
-
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Musl
-#endif
 
 /// Saves a backup whenever a time of the schedule has passed since the cluster's last one. A lock lets several hosts share that.
 struct BackupSchedule: Sendable {

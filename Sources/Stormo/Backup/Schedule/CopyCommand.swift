@@ -1,11 +1,6 @@
 import CommandKit
+import Glibc
 import WireTransport
-
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Musl
-#endif
 
 /// The operator's shell command that takes a finished backup elsewhere.
 struct CopyCommand: Sendable {

@@ -1,14 +1,9 @@
+import Glibc
 import Logging
 package import Settings
 package import StormoClient
 package import Wire
 import WireTransport
-
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Musl
-#endif
 
 /// The settings of a command that is a client of the cluster.
 package enum ClientScope: SettingScope {

@@ -1,10 +1,5 @@
 import FoundationEssentials
-
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Musl
-#endif
+import Glibc
 
 /// The system's journal as the reader of standard error. It notes the time of each line itself, and reads its priority from `<N>` at
 /// the beginning, as sd-daemon(3) says.

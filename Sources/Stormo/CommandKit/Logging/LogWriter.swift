@@ -1,13 +1,8 @@
 import Dispatch
+import Glibc
 import Synchronization
 import Wire
 import WireTransport
-
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Musl
-#endif
 
 /// Writes lines on a thread of its own, so that a stalled reader blocks no other thread.
 final class LogWriter: Sendable {

@@ -1,13 +1,8 @@
+import Glibc
 import Logging
 import Synchronization
 import Wire
 import WireTransport
-
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Musl
-#endif
 
 /// Marks a command that serves others until it is stopped. All that it prints is a log, which it never waits for.
 package protocol ServiceCommand {}

@@ -1,8 +1,4 @@
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Musl
-#endif
+import Glibc
 
 /// Text for people and programs: results go to standard output, all else to standard error. A terminal receives
 /// both through ``TerminalText``; a pipe or a file receives the exact bytes.

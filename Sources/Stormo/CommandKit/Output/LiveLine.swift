@@ -1,11 +1,6 @@
+import Glibc
 import Wire
 import WireTransport
-
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Musl
-#endif
 
 /// A line that shows progress in place.
 ///

@@ -1,10 +1,5 @@
+import Glibc
 import Synchronization
-
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Musl
-#endif
 
 /// What goes out by standard output. A reader that has gone away is no error: there is nobody left to print for. Every
 /// other failure is kept, and ends the process with an error whatever the command makes of it.

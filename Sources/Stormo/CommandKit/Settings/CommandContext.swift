@@ -1,15 +1,10 @@
 import ArgumentParser
 import FoundationEssentials
+import Glibc
 package import Logging
 package import Settings
 import Wire
 import WireTransport
-
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Musl
-#endif
 
 /// A command's settings, weighed, and the loggers made by them.
 package struct CommandContext: Sendable {

@@ -1,8 +1,4 @@
-#if canImport(Glibc)
-    package import Glibc
-#else
-    package import Musl
-#endif
+package import Glibc
 
 /// How a process ended.
 package enum ChildExit: Hashable, Sendable, CustomStringConvertible {

@@ -1,8 +1,4 @@
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Musl
-#endif
+import Glibc
 
 /// What the system has counted for a process (proc(5), `/proc/PID/stat`).
 package struct ProcessTimes: Sendable, Hashable {

@@ -1,8 +1,4 @@
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Musl
-#endif
+import Glibc
 
 /// What comes in by standard input. It is read from where it is: what a shell has read of a file before is not read again.
 package struct StandardInput: Sendable {

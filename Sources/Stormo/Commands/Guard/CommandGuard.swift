@@ -1,12 +1,7 @@
 import CLinux
 import CommandKit
+import Glibc
 import WireTransport
-
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Musl
-#endif
 
 /// The parent of a ``GuardedCommand``: this program, started under another name and with every signal blocked.
 ///

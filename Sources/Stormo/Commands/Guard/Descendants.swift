@@ -1,10 +1,5 @@
 import CommandKit
-
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Musl
-#endif
+import Glibc
 
 /// The descendants of this process that share its session, at one moment. A process with a session of its own is a daemon.
 struct Descendants {

@@ -1,8 +1,4 @@
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Musl
-#endif
+import Glibc
 
 /// The descriptors that this process was started with. A command inherits only those: SwiftNIO leaves its sockets open across `exec`,
 /// so it would otherwise also get the connections to the nodes.

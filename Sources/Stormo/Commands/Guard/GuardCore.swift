@@ -1,10 +1,5 @@
 import CommandKit
-
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Musl
-#endif
+import Glibc
 
 /// Decides when the processes of a guarded command get which signal. All times are milliseconds of a monotonic clock.
 struct GuardCore {

@@ -1,11 +1,6 @@
 import CommandKit
+import Glibc
 import Wire
-
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Musl
-#endif
 
 /// What a ``GuardedCommand`` tells its guard.
 enum GuardOrder: Hashable, Sendable {

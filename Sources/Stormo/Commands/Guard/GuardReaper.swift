@@ -1,12 +1,7 @@
 import CLinux
 import CommandKit
+import Glibc
 import Synchronization
-
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Musl
-#endif
 
 /// Collects every child of this process: guards, the daemons that they leave, and as process 1 all other orphans.
 ///

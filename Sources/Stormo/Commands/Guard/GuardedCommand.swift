@@ -1,11 +1,6 @@
 import CommandKit
+import Glibc
 import Synchronization
-
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Musl
-#endif
 
 /// A user's command that may run only while this process holds a lease for it.
 ///

@@ -1,8 +1,4 @@
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Musl
-#endif
+import Glibc
 
 /// Lends the terminal to a command's process group once the command uses it. Until then the other programs of a pipeline keep it.
 ///

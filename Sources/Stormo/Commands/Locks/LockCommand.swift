@@ -1,14 +1,9 @@
 import ArgumentParser
 import CommandKit
+import Glibc
 import Settings
 import StormoClient
 import Wire
-
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Musl
-#endif
 
 /// `stormo lock`: runs a command under a lock, or shows the lock's holder.
 struct LockCommand: AsyncParsableCommand {

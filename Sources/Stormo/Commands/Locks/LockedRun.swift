@@ -1,14 +1,9 @@
 import CommandKit
+import Glibc
 import StormoClient
 import Synchronization
 import Wire
 import WireTransport
-
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Musl
-#endif
 
 /// One run of a command under a lock: wait, start, renew, release.
 struct LockedRun: Sendable {

@@ -1,10 +1,5 @@
 import CommandKit
-
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Musl
-#endif
+import Glibc
 
 /// A file that is read piece by piece, however long it is. Closed with the last reference.
 final class FileInput {

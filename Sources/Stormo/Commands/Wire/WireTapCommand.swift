@@ -1,16 +1,11 @@
 import ArgumentParser
 import CommandKit
+import Glibc
 import Settings
 import StormoClient
 import Wire
 import WireProbe
 import WireTransport
-
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Musl
-#endif
 
 /// `stormo wire tap`: the frames of nodes as they pass.
 struct WireTapCommand: AsyncParsableCommand {

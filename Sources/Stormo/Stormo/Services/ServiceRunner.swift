@@ -1,6 +1,7 @@
 import ApplicationKit
 import CommandKit
 import Gateway
+import Glibc
 import Logging
 import ServiceLifecycle
 import Settings
@@ -8,12 +9,6 @@ import StormoClient
 import Telemetry
 import Wire
 import WireTransport
-
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Musl
-#endif
 
 /// Runs long-lived services until a signal asks them to stop.
 enum ServiceRunner {

@@ -1,10 +1,5 @@
 import CommandKit
-
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Musl
-#endif
+import Glibc
 
 /// What to run as a child.
 struct ChildCommand: Sendable, Hashable {

@@ -1,11 +1,6 @@
 import CommandKit
+import Glibc
 import Synchronization
-
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Musl
-#endif
 
 /// Ends a process whose supervisor is gone.
 ///

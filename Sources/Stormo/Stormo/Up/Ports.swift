@@ -1,8 +1,4 @@
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Musl
-#endif
+import Glibc
 
 /// Who has a port that `stormo up` wants for a child.
 enum PortHolder: Sendable, Hashable, CustomStringConvertible {
@@ -100,27 +96,15 @@ private enum SocketCalls {
     typealias OfAddress = (Int32, UnsafePointer<sockaddr>, socklen_t) -> Int32
 
     static func socket(_ family: Int32) -> Int32 {
-        #if canImport(Glibc)
-            Glibc.socket(family, Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
-        #else
-            Musl.socket(family, SOCK_STREAM | SOCK_CLOEXEC, 0)
-        #endif
+        Glibc.socket(family, Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
     }
 
     static func bind(_ descriptor: Int32, _ address: UnsafePointer<sockaddr>, _ length: socklen_t) -> Int32 {
-        #if canImport(Glibc)
-            Glibc.bind(descriptor, address, length)
-        #else
-            Musl.bind(descriptor, address, length)
-        #endif
+        Glibc.bind(descriptor, address, length)
     }
 
     static func connect(_ descriptor: Int32, _ address: UnsafePointer<sockaddr>, _ length: socklen_t) -> Int32 {
-        #if canImport(Glibc)
-            Glibc.connect(descriptor, address, length)
-        #else
-            Musl.connect(descriptor, address, length)
-        #endif
+        Glibc.connect(descriptor, address, length)
     }
 
     static func call<Address>(

@@ -2,17 +2,12 @@ import ApplicationKit
 import CommandKit
 import Diagnosis
 import Gateway
+import Glibc
 import NodeCore
 import NodeShell
 import StormoClient
 import Wire
 import WireTransport
-
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Musl
-#endif
 
 /// Runs the children of `stormo up`: does what ``SupervisorCore`` decides, reports to it what happens, and informs people.
 final class Supervisor: Sendable {

@@ -2,18 +2,13 @@ import ApplicationKit
 import ArgumentParser
 import CommandKit
 import FoundationEssentials
+import Glibc
 import Logging
 import Settings
 import StormoClient
 import Telemetry
 import Wire
 import WireTransport
-
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Musl
-#endif
 
 /// `stormo up`: a whole cluster on this machine.
 struct UpCommand: AsyncParsableCommand, ServiceCommand {

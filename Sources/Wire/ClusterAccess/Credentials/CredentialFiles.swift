@@ -1,14 +1,9 @@
 import Certificates
+import Glibc
 package import Logging
 package import Settings
 import Wire
 package import WireTransport
-
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Musl
-#endif
 
 /// The files that a process's credentials are in, as the settings name them.
 package struct CredentialFiles: Sendable {

@@ -1,8 +1,4 @@
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Musl
-#endif
+import Glibc
 
 /// A system call that failed.
 package struct SystemError: Error, Hashable, Sendable, CustomStringConvertible {
@@ -39,11 +35,7 @@ package enum Descriptor {
 
     /// Gives a descriptor back.
     package static func close(_ descriptor: Int32) {
-        #if canImport(Glibc)
-            _ = Glibc.close(descriptor)
-        #else
-            _ = Musl.close(descriptor)
-        #endif
+        _ = Glibc.close(descriptor)
     }
 
     /// Opens those of standard input, output and error that this process was started without. Otherwise the next file or

@@ -1,10 +1,5 @@
 import FoundationEssentials
-
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Musl
-#endif
+import Glibc
 
 /// A file operation that failed.
 package struct FileError: Error, Hashable, Sendable, CustomStringConvertible {
@@ -154,11 +149,7 @@ package enum Files {
 
     /// Gives a file a second name. False when the file system cannot, or the file is gone.
     package static func link(_ path: String, to other: String) -> Bool {
-        #if canImport(Glibc)
-            Glibc.link(path, other) == 0
-        #else
-            Musl.link(path, other) == 0
-        #endif
+        Glibc.link(path, other) == 0
     }
 
     /// Makes sure that the names in a directory are on disk.
@@ -215,10 +206,6 @@ package enum Files {
     }
 
     private static func systemRename(_ path: String, _ other: String) -> Int32 {
-        #if canImport(Glibc)
-            Glibc.rename(path, other)
-        #else
-            Musl.rename(path, other)
-        #endif
+        Glibc.rename(path, other)
     }
 }

@@ -1,10 +1,5 @@
+import Glibc
 package import Settings
-
-#if canImport(Glibc)
-    import Glibc
-#else
-    import Musl
-#endif
 
 /// The clusters that a person works with, each a configuration file with a name. One of them is used where no other is named.
 package struct Contexts: Sendable {
