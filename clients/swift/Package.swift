@@ -4,7 +4,7 @@ import PackageDescription
 let package = Package(
     name: "examples",
     dependencies: [
-        .package(url: "https://example.org/stormo.git", revision: "1a81084d12b39b5d4f81fabfa0a69fcc18e92d42")
+        .package(url: "https://example.org/stormo.git", revision: "87360652f54c9068054a8ec138f2cb366b959960")
     ],
     targets: [
         .executableTarget(
