@@ -127,10 +127,6 @@ def errors():
     return rows(["code", "name", "meaning"], [[str(e["code"]), f"`{e['name']}`", e["about"]] for e in TABLE["errors"]])
 
 
-def features():
-    return rows(["bit", "name", "meaning"], [[str(f["bit"]), f"`{f['name']}`", f["about"]] for f in TABLE["features"]])
-
-
 def limits():
     return rows(["what", "limit", "name"], [
         [limit["about"], f"{limit['min']} to {limit['value']}" if "min" in limit else str(limit["value"]), f"`{limit['name']}`"]
@@ -183,14 +179,6 @@ def error_codes():
     lines = []
     for error in TABLE["errors"]:
         lines += swift_comment(error["about"]) + [f"    case {error['name']} = {error['code']}"]
-    return lines
-
-
-def swift_features():
-    lines = []
-    for feature in TABLE["features"]:
-        lines += swift_comment(feature["about"]) + [
-            f"    public static let {feature['name']} = ProtocolFeatures(rawValue: 1 << {feature['bit']})"]
     return lines
 
 
@@ -259,13 +247,11 @@ def lua_table():
 FILES = [
     (HERE / "messages.md", "<!--", "-->", {"numbers": numbers, "types": types, "messages": messages, "between nodes": between_nodes}),
     (HERE / "errors.md", "<!--", "-->", {"errors": errors}),
-    (HERE / "handshake.md", "<!--", "-->", {"features": features}),
     (HERE / "limits.md", "<!--", "-->", {"limits": limits, "bodies": bodies}),
     (HERE / "stormo.lua", "--", "", {"table": lua_table}),
     (SOURCES / "Wire/Messages/MessageType.swift", "//", "", {
         "types": message_types, "bodies": message_bodies, "partners": message_partners}),
     (SOURCES / "Wire/Messages/ErrorCode.swift", "//", "", {"errors": error_codes}),
-    (SOURCES / "Wire/Messages/ProtocolFeatures.swift", "//", "", {"features": swift_features}),
     (SOURCES / "WireProbe/Fields/ProtocolTable+Text.swift", "//", "", {"table": swift_table}),
 ]
 

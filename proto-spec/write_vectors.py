@@ -152,9 +152,6 @@ FRAMES = [
     ("distantRequest", "distantRequest", {}, {}),
     ("distantNodes", "distantNodes", {"nodes": [3]}, {}),
     ("diskReport", "diskReport", {"sync_us": 30000, "trailing": True}, {}),
-    ("clockRequest", "clockRequest", {}, {}),
-    ("clockReading", "clockReading",
-     {"host_ms": 1, "time_ms": 6, "decided_ms": 5, "decided_lead_ms": 4, "floor_ms": 3, "is_floor_agreed": True}, {}),
     ("confirmClocks", "confirmClocks", {}, {}),
     ("timeRequest", "timeRequest", {}, {}),
     ("timeReading", "timeReading", {"host_ms": 1, "time_ms": 6, "decided_ms": 5, "floor_ms": 3, "is_floor_agreed": True, "leads": {

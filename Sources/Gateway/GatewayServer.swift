@@ -89,11 +89,6 @@ package struct GatewayServer: Service {
                     await keepCopiesCurrent()
                 }
                 tasks.addTask { await services.accounts.storeUses(in: services.client) }
-                tasks.addTask {
-                    _ = try? await answer(.debug, "write ids are not offered yet") {
-                        try await services.writeIDs.open()
-                    }
-                }
                 await listener.waitUntilDrained(graceMs: configuration.shutdownMs)
                 tasks.cancelAll()
             }

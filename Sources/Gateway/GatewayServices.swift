@@ -29,7 +29,6 @@ final class GatewayServices: Sendable {
     let largeBodies: ClientSlots
     /// One slot for each stream that a ticket has opened.
     let ticketStreams: ClientSlots
-    let writeIDs: WriteIDOffer
     let sqsMoves: MoveTaskRunner
     let firstAttempts = FirstAttempts()
     let searchPacer = SearchPacer()
@@ -61,7 +60,6 @@ final class GatewayServices: Sendable {
         ticketStreams = ClientSlots(
             "streams by ticket", capacity: limits.connectionsMax, clientPercent: 100, clientMax: limits.ticketStreamsMax
         ) { context.metrics.count(.streamsRefused) }
-        writeIDs = WriteIDOffer(client: client)
         sqsMoves = MoveTaskRunner(client: client, logger: context.logger)
         clusterView = SharedAnswer(maxAgeMs: 0) { try await ClusterAnswers(from: client, includesGroups: true) }
         health = SharedAnswer(maxAgeMs: limits.healthMs) { ClusterHealth(try? await ClusterAnswers(ofNodes: client)) }

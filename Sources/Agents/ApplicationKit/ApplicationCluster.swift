@@ -26,8 +26,6 @@ package protocol ApplicationCluster: KeyStore {
     func renew(_ name: String, token: Ballot, ttlMs: UInt64) async throws(ClientError) -> WriteAnswer
     /// Gives a lock back.
     func release(_ name: String, token: Ballot) async throws(ClientError) -> WriteAnswer
-    /// Throws while a process that would read the format is too old for it.
-    func require(_ format: StoredFormat) async throws(ClientError)
     /// Returns the state of a consumer group; nil if it does not exist.
     func group(_ name: String) async throws(ClientError) -> GroupState?
     /// Makes a topic when it does not exist.
@@ -53,11 +51,6 @@ extension ApplicationCluster {
     @discardableResult
     package func publish(_ topic: String, _ records: [Record]) async throws(ClientError) -> [RecordPosition] {
         try await publishEach(topic, records).positions()
-    }
-
-    /// Throws `upgradeRequired` while a node is too old for transactions.
-    package func requireTransactions() async throws(ClientError) {
-        _ = try await transact(Transaction(reads: [Key("transaction_probe")]), idempotencyKey: nil)
     }
 
     /// What follows `prefix` in the names of all keys that begin with it.

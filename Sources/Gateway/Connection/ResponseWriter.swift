@@ -126,9 +126,9 @@ extension ByteCursor {
         if let time = stamp.time {
             literal("Stormo-Time: ")
             hex(time.rawValue)
-            literal("\r\n")
+            // The packages of 0.8.0 make named ids only after this header.
+            literal("\r\nStormo-Write-Ids: w2\r\n")
         }
-        if stamp.offersNames { literal("Stormo-Write-Ids: w2\r\n") }
         literal("Traceparent: ")
         stamp.trace.writeTraceparent(to: &self)
         literal("\r\n")

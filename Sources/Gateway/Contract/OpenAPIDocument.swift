@@ -256,9 +256,6 @@ extension Route {
         add(.serviceUnavailable, "unavailable", "the cluster is reconfiguring; nothing was changed")
         add(.serviceUnavailable, "overloaded", "the gateway or the cluster sheds load; nothing was changed")
         if method != .get {
-            add(
-                .serviceUnavailable, "upgrade_required", "`detail` names a process that is too old; nothing was changed"
-            )
             add(.gatewayTimeout, "outcome_unknown", "the request may have taken effect, or may still do so")
         }
         return Dictionary(grouping: answers, by: \.status.code).sorted { $0.key < $1.key }.map(\.value)

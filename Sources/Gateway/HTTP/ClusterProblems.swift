@@ -40,8 +40,6 @@ extension Problem {
         case .partitionOutOfRange: self = .invalidParameter("partition", detail)
         case .offsetOutOfRange: self.init(.gone, "offset_gone", "The records are no longer there", detail)
         case .notInSync: self = .conflict("not_in_sync", detail)
-        case .upgradeRequired:
-            self.init(.serviceUnavailable, "upgrade_required", "An upgrade is unfinished", detail, retryAfterSeconds: 5)
         case .contended:
             self.init(
                 .serviceUnavailable, "contended", "Other requests use the same keys", detail, retryAfterSeconds: 1)
@@ -53,7 +51,8 @@ extension Problem {
             self.init(.unprocessableContent, "ring_refused", "The ring cannot be changed like this", detail)
         case .staleEpoch, .tooOld, .clockDrift, .notPrimary, .notReady, .draining, .recovering, .boundPassed:
             self.init(.serviceUnavailable, "unavailable", "The cluster is changing", detail, retryAfterSeconds: 1)
-        case .wrongCluster, .wrongVersion, .wrongSecret, .duplicateNode, .protocolViolation, .tooManyConnections,
+        case .wrongCluster, .wrongVersion, .upgradeRequired, .wrongSecret, .duplicateNode, .protocolViolation,
+            .tooManyConnections,
             .tlsRequired, .badCertificate:
             self.init(
                 .serviceUnavailable, "unreachable", "The cluster refused this gateway", detail,

@@ -19,7 +19,6 @@ final class Pipeline: Sendable {
     /// Takes in what the gateway has to add to traces.
     private let client: StormoClient
     private let deferredAnswers: DeferredAnswers
-    private let writeIDs: WriteIDOffer
     let ticketStreams: ClientSlots
     let openStreams: ClientSlots
     private let accesses: StreamAccesses
@@ -54,7 +53,7 @@ final class Pipeline: Sendable {
         logger = services.logger
         client = services.client
         deferredAnswers = DeferredAnswers(store: client)
-        (writeIDs, ticketStreams) = (services.writeIDs, services.ticketStreams)
+        ticketStreams = services.ticketStreams
         (openStreams, accesses) = (services.openStreams, StreamAccesses(pauseMs: configuration.limits.watchPauseMs))
         hosts = HostCheck(configuration)
         largeBodies = services.largeBodies
@@ -232,8 +231,6 @@ final class Pipeline: Sendable {
         var key = call.head.headers.idempotencyKey
         var scope = ClaimScope(header: call.header(.idempotencyScope))
         switch call.attempt {
-        case .first(let id)? where id.isNamed && !writeIDs.takesNames:
-            throw Problem.invalidParameter("first", "an id that begins with w2 needs 0.8.0 on all nodes and gateways")
         case .first(let id)? where client.hybridTime <= id.window.start:
             // The id's time came from a gateway whose clock is ahead.
             return .task { [call, client] in
@@ -312,8 +309,7 @@ final class Pipeline: Sendable {
     /// Adds the headers that every answer has, and each its own.
     func decorate(_ response: inout Response, _ request: RequestHeaders, _ record: RequestRecord) {
         response.stamp = .init(
-            date: date.now, requestID: record.id, trace: record.trace.context, time: writeIDs.time,
-            offersNames: writeIDs.takesNames)
+            date: date.now, requestID: record.id, trace: record.trace.context, time: client.timeForWriteIDs)
         if !crossOrigin.origins.isEmpty {
             response.headers.append(contentsOf: crossOrigin.headers(for: request.fields.value(of: .origin)))
         }

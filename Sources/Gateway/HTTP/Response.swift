@@ -45,9 +45,8 @@ package struct Response: Sendable {
         let date: String
         let requestID: String
         let trace: TraceContext
-        /// See ``WriteIDOffer``.
+        /// The time from which clients make write ids; nil until the gateway has reached the cluster.
         var time: HybridTime?
-        var offersNames = false
     }
 
     /// A response whose body is complete.

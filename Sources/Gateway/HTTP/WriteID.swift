@@ -9,7 +9,7 @@ struct WriteID: Sendable {
 
     let text: String
     let window: WriteWindow
-    /// Whether it begins with `w2`. Gateways before 0.8.0 cannot serve its retries.
+    /// Whether it begins with `w2`.
     let isNamed: Bool
     /// Nil for the id of a whole request.
     let rank: Int?

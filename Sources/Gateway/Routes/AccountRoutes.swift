@@ -81,7 +81,6 @@ struct AccountRoutes {
         let (wanted, body) = (try identity(in: call), try call.fields())
         let lifetimeMs = body.given("lifetime_sec")?.durationMs
         let key = body.given("sqs")?.flag == true ? AccessKey.random() : nil
-        if key != nil { try await services.client.require(Accounts.accessKeysFormat) }
         let condition = try WriteCondition(call)
         let outcome = try await change("token") {
             accounts throws(AccountError) -> Result<(String?, Accounts.Token?), Problem> in
@@ -141,7 +140,7 @@ struct AccountRoutes {
         _ noun: String, _ change: (inout Accounts) throws(AccountError) -> Value
     ) async throws -> Value {
         do {
-            return try await Accounts.changeInUpgradeOrder(in: services.client) { accounts throws(AccountError) in
+            return try await Accounts.changeWithCopies(in: services.client) { accounts throws(AccountError) in
                 let hadOne = accounts.hasAdministrator(nowMs: nowMs)
                 let value = try change(&accounts)
                 guard !hadOne || accounts.hasAdministrator(nowMs: nowMs) else { throw .lastAdministrator }

@@ -241,7 +241,7 @@ extension JSONWriter {
             writer.member("name", label)
             writer.member("address", member.address)
             writer.member("zone", member.zone)
-            writer.member("state", answers.cluster.stateText(of: member.id))
+            writer.member("state", answers.stateText(of: member.id))
             writer.member("owns", ((ring?.primaryShare(of: member.id) ?? 0) * 10_000).rounded() / 10_000)
             writer.member("version", answers.about[member.id]?.version)
             writer.member("clock_ahead_ms", ahead.isEmpty ? nil : ahead[ahead.count / 2])

@@ -10,7 +10,7 @@ const topicList = new ShortList("topic-rows", "topics");
 const groupList = new ShortList("group-rows", "groups");
 const queueList = new ShortList("queue-rows", "queues");
 
-const stateLevels = { alive: "good", suspect: "warn", dead: "bad", left: "bad", unknown: "" };
+const stateLevels = { alive: "good", suspect: "warn", dead: "bad", left: "bad", wrong_version: "bad", unknown: "" };
 
 // CPU time of each node when it was asked last, to see how much of it a moment took.
 const lastCpu = new Map();

@@ -68,11 +68,6 @@ package struct MembershipMessage: Hashable, Sendable {
         self.updates = updates
     }
 
-    /// The features that a peer needs in order to read an encoded message.
-    package static func requiredFeatures(of bytes: [UInt8]) -> ProtocolFeatures {
-        bytes.dropFirst().first == Content.refused(subject: .none).kind ? .fifthRelease : []
-    }
-
     /// The bytes that travel.
     package func encoded() -> [UInt8] {
         var writer = ByteWriter(capacity: 64 + updates.reduce(32) { $0 + $1.encodedCount })

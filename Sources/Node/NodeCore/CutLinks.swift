@@ -54,9 +54,7 @@ extension NodeContext {
         if hasChanged || !cut.isEmpty && nowMs >= links.nextReportMs, !LinkMutation.cutsUnreported.isOn {
             links.nextReportMs = nowMs + CutLinks.repeatMs
             let report = LinkReport(unreached: Array(cut.prefix(2 * WireLimits.ringMembersMax)))
-            for node in peers.connected where peers.has(.seventhRelease, at: node) {
-                send(.linkReport(report), to: node)
-            }
+            for node in peers.others { send(.linkReport(report), to: node) }
         }
         return links.version != version
     }

@@ -66,10 +66,12 @@ package enum NodeFact: UInt8, Sendable, Hashable, CaseIterable {
     case agreedTime = 12
     /// The floor of `UnstoredPromises`. A release that would not raise it refuses the directory over this number.
     case unstoredPromises = 13
-    /// The features of the ring's other members; see `MemberFeatures`.
+    /// Directories of 0.6.0 to 0.8.0 hold it. Nothing reads it.
     case memberFeatures = 14
     /// An outage that retention does not count yet; see `DoubtedOutage`.
     case doubtedOutage = 15
+    /// See `StoredProtocolVersion`.
+    case protocolVersion = 16
 }
 
 /// What a replica remembers of its log of a partition beside the batches.

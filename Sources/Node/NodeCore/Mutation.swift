@@ -240,8 +240,8 @@ package enum Mutation: String, BreakableRule {
     case distantClientStarves, distantTurnNeverEnds
 
     // Promises that move with their keys.
-    /// A new owner lacks the floor that covers unstored promises, or is too old to copy it.
-    case copyWithoutFloor, olderNodeCopiesWithoutFloor
+    /// A new owner lacks the floor that covers unstored promises.
+    case copyWithoutFloor
 
     // Backups.
     /// A node acknowledges changes between its pin and the end of the pause.

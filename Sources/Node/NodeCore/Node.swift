@@ -79,9 +79,6 @@ package struct Node {
             timers.revisitPassedLanes(context)
             rollback.requestMarks(of: node, &context)
             partitions.peerCameUp(node, &context)
-        case .peerFeatures(let node, let features):
-            context.peers.set(node, features: features)
-            if context.peers.isOlder(node) { rollback.skipCheck(of: node, &context) }
         case .peerDown(let node):
             context.peers.disconnect(node)
             partitions.peerWentDown(node)

@@ -49,8 +49,6 @@ struct NodeContext {
     var isReplicaReady = true
     /// Whether the node has just started and may still learn that its disk is an older image. It neither votes nor leads.
     var isAwaitingMarks = false
-    /// Whether the cluster is known to have enabled transactions.
-    var usesTransactions = false
     /// Whether a backup reads the logs, so that retention and compaction have to wait.
     var areLogsPinned = false
     /// The keys of the `collect` request under way whose tombstones this node's partitions still have to read.

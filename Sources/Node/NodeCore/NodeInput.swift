@@ -58,8 +58,6 @@ package enum NodeInput: Sendable {
     case answers(from: NodeID, [Frame])
     /// A node can be sent to.
     case peerUp(NodeID)
-    /// A connection shows which features of the protocol a node shares with this one. Precedes its `peerUp` and its frames.
-    case peerFeatures(NodeID, ProtocolFeatures)
     /// A node cannot be sent to any more; what was in flight may be lost.
     case peerDown(NodeID)
     /// The membership has declared a node dead whose address refuses connections. The node may run all the same, behind a firewall.

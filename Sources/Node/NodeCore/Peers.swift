@@ -15,11 +15,6 @@ struct Peers {
     /// The nodes that answer at the configured seeds; nil while nobody has said.
     private var seeds: [NodeID]?
 
-    /// The features of each node's last connection.
-    private var features: [NodeID: ProtocolFeatures] = [:]
-    /// The features that every connection of this run has had.
-    private var sharedFeatures = ProtocolFeatures.known
-
     /// The nodes that were connected at some time since this node's start.
     private var met: Set<NodeID> = []
 
@@ -78,13 +73,7 @@ struct Peers {
 
     mutating func set(distant: [NodeID]) { self.distant = distant }
 
-    mutating func set(_ node: NodeID, features: ProtocolFeatures) {
-        self.features[node] = features
-        sharedFeatures.formIntersection(features)
-    }
-
     mutating func forget(_ node: NodeID) {
-        features[node] = nil
         members.removeAll { $0.identity.id == node }
         suspects.removeAll { $0 == node }
         met.remove(node)
@@ -92,6 +81,9 @@ struct Peers {
     }
 
     // MARK: What is asked about them
+
+    /// The connected nodes without this one.
+    var others: [NodeID] { connected.filter { $0 != own } }
 
     /// Whether a node may found the first ring.
     func isSeed(_ node: NodeID) -> Bool { seeds?.contains(node) ?? true }
@@ -101,22 +93,6 @@ struct Peers {
 
     /// Whether a node was connected at some time since this node's start.
     func wasConnected(_ node: NodeID) -> Bool { node == own || met.contains(node) }
-
-    /// Whether a node is known to lack the feature `rollback`. It closes a connection that carries that feature's messages.
-    func isOlder(_ node: NodeID) -> Bool { features[node]?.contains(.rollback) == false }
-
-    /// Whether another node is known to have a feature.
-    func has(_ feature: ProtocolFeatures, at node: NodeID) -> Bool { features[node]?.contains(feature) ?? false }
-
-    /// Whether another node is known to lack a feature.
-    func lacks(_ feature: ProtocolFeatures, at node: NodeID) -> Bool {
-        !sharedFeatures.contains(feature) && features[node]?.contains(feature) == false
-    }
-
-    /// Whether any node is known to lack a feature, as during a rolling upgrade.
-    func includesNode(lacking feature: ProtocolFeatures) -> Bool {
-        !sharedFeatures.contains(feature) && features.values.contains { !$0.contains(feature) }
-    }
 
     var hasTrailing: Bool { !slowerDisks.isEmpty || !distant.isEmpty }
 

@@ -58,10 +58,7 @@ struct NodeClock {
     mutating func takeChangedAges(storingIn storage: StorageEngine) -> RecordAges? {
         guard exchange(&mayAgesDiffer, with: false) else { return nil }
         let ages = cluster.recordAges
-        // Earlier releases refuse a directory with either fact.
-        if storage.fact(.memberFeatures) != nil, storage.acceptsDeletions,
-            DoubtedOutage.decode(storage.fact(.doubtedOutage)) != ages.doubtedMs
-        {
+        if storage.acceptsDeletions, DoubtedOutage.decode(storage.fact(.doubtedOutage)) != ages.doubtedMs {
             _ = storage.apply(.fact(.doubtedOutage, DoubtedOutage.encode(ages.doubtedMs)))
         }
         return exchange(&reportedAges, with: ages) == ages ? nil : ages
@@ -106,23 +103,16 @@ struct NodeClock {
         return cluster.choosePeersToPoll(among: peers.sorted())
     }
 
-    /// Returns the request for a node, unless it still owes a response. An earlier release shows its clocks in its report on peers.
+    /// Returns the request for a node, unless it still owes a response.
     mutating func beginRequest(on connection: Connection) -> (message: Message, id: RequestID)? {
         guard sentMs[ObjectIdentifier(connection)] == nil else { return nil }
         sentMs[ObjectIdentifier(connection)] = SystemClock.monotonicMs
-        return (connection.features.timeRequest ?? .peersRequest, Self.requestID)
+        return (.timeRequest, Self.requestID)
     }
 
     /// Takes in a response to `beginRequest`.
     mutating func receive(_ frame: Frame, on connection: Connection) -> Reception {
-        var found = TimeReading(frame.message)
-        if case .peers(let report) = frame.message {
-            let timeMs = frame.header.time.milliseconds
-            found = TimeReading(
-                hostMs: report.clockMs, timeMs: timeMs, decidedMs: 0, floorMs: timeMs, isFloorAgreed: false,
-                leads: LeadHistory())
-        }
-        guard let reading = found else { return .otherFrame }
+        guard case .timeReading(let reading) = frame.message else { return .otherFrame }
         guard let sentMs = sentMs.removeValue(forKey: ObjectIdentifier(connection)) else { return .unrequested }
         let receivedMs = SystemClock.monotonicMs
         cluster.record(reading, of: connection.peer.id, sentMs: sentMs, receivedMs: receivedMs)

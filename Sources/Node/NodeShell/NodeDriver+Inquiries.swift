@@ -12,15 +12,15 @@ extension NodeDriver {
         switch frame.message {
         case .peersRequest: connection.send(.peers(peerReport), requestID: request, answer: true)
         case .timeRequest: connection.send(.timeReading(clock.reading), requestID: request, answer: true)
-        case .clockRequest:
-            connection.send(.clockReading(ClockReading(clock.reading)), requestID: request, answer: true)
         case .confirmClocks:
             clock.confirm()
-            connection.send(
-                observer.audited(.clockReading(ClockReading(clock.reading))), requestID: request, answer: true)
-        case .featuresRequest:
-            let report = census.report(of: transport.identity, connections: channels.values)
-            connection.send(.featureReport(report), requestID: request, answer: true)
+            connection.send(observer.audited(.done), requestID: request, answer: true)
+        case .featuresRequest: connection.send(.featureReport(featureReport), requestID: request, answer: true)
+        case .pin where connection.version != Handshake.version:
+            // A command that does not know today's stored formats could save half of a transaction.
+            let detail = "this command is of another release than \(transport.identity.name): run that node's program"
+            let refusal = Message.error(ErrorMessage(code: .wrongVersion, detail: detail))
+            connection.send(observer.audited(refusal), requestID: request, answer: true)
         case .compactRequest:
             storage.compact()
             connection.send(observer.audited(.done), requestID: request, answer: true)
@@ -28,18 +28,24 @@ extension NodeDriver {
             let response = order.carryOut(in: swim, ring: core.ring) { refusal(of: .forget($0)) }
             connection.send(observer.audited(response), requestID: request, answer: true)
         case .reachRequest(let order):
-            let reached = bulk.filter { $0.value.features.contains(.observation) }
-            let others = links.nodes.filter { reached[$0] == nil }.map { node in
-                let reason = bulk[node] == nil ? links.bulkFailure(of: node) : "it runs an older version"
-                return Reach.Peer(node: node, roundTripUs: nil, failure: reason)
+            let others = links.nodes.filter { bulk[$0] == nil }.map { node in
+                Reach.Peer(node: node, roundTripUs: nil, failure: links.bulkFailure(of: node))
             }
-            observer.ping(reached, unreached: others, waitMs: order.waitMs) { reach in
+            observer.ping(bulk, unreached: others, waitMs: order.waitMs) { reach in
                 connection.send(.reach(reach), requestID: request, answer: true)
                 connection.flush()
             }
         default: return observer.answer(frame, on: connection) { statistics }
         }
         return true
+    }
+
+    /// A client of version 1 takes a member that no report names for too old, and then refuses to store most formats.
+    private var featureReport: FeatureReport {
+        FeatureReport(
+            processes: (core.ring?.allMembers ?? []).map {
+                FeatureReport.Process(role: .node, id: $0.id, name: $0.name, host: "", features: Handshake.features)
+            })
     }
 
     /// How this node finds the others.
@@ -66,6 +72,7 @@ extension NodeDriver {
             Statistic.membersAlive.item(swim.members.count { $0.state == .alive }),
         ]
         items += clock.statistics
+        items += handshakes.statistics(nowMs: SystemClock.monotonicMs)
         items += listener?.statistics ?? []
         items += observer.statistics
         items += traffic.items + unread.statistics

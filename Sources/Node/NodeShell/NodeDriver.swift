@@ -30,7 +30,6 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
     private(set) var unread: UnreadAnswers
     private(set) var clocks = PeerClocks()
     private var memberNews = MemberNews()
-    private(set) var census: FeatureCensus
     private var departed = DepartedMembers()
     private var revoked: RevokedCertificates
     private var withdrawn = WithdrawnConnections()
@@ -52,7 +51,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
     private var seedMembers: [NodeID]?
     private var seedCheck = OwnSeedCheck()
     private var hasRing = false
-    private var handshakes: HandshakeFailures
+    private(set) var handshakes: HandshakeFailures
     private var inbound: InboundWatch
     private var spareOutputs: [NodeOutput] = []
     private var prefetcher = KeyPrefetcher()
@@ -89,7 +88,6 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
             time: NodeTime(wallMs: SystemClock.wallMs, monotonicMs: SystemClock.monotonicMs, standing: .awaited),
             randomSeed: random.next(), origin: configuration.origin)
         clock = NodeClock(of: core, storage: storage)
-        census = FeatureCensus(ring: core.ring, store: storage)
         swim = Swim(
             local: transport.identity, configuration: configuration.membership, seeds: configuration.seeds,
             knownPeers: knownPeers,
@@ -293,8 +291,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
             for output in outputs {
                 switch output {
                 case .send(let node, let request, let message):
-                    guard let connection = bulk[node], connection.features.contains(message.type.requiredFeature)
-                    else { continue }
+                    guard let connection = bulk[node] else { continue }
                     let client = request == .oneWay ? nil : core.client(of: request)
                     let trace = observer.sending(message, to: node, request, for: client)
                     let body = connection.send(
@@ -311,7 +308,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
                     connection.send(message, requestID: request, answer: true, stamp: stamp)
                     unflushed.add(connection)
                 case .announce(let channel, let request, let version):
-                    guard let client = channels[channel], client.features.contains(.sixthRelease) else { continue }
+                    guard let client = channels[channel], client.takesAnnouncements else { continue }
                     client.send(.announcement(of: version), requestID: request, answer: false, stamp: stamp)
                     unflushed.add(announcingTo: client)
                 case .load(let id, let reads): storage.load(id, reads)
@@ -353,7 +350,6 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
     private func join(_ ring: Ring) {
         hasRing = true
         clock.follow(ring)
-        census.save(ring: ring, own: transport.identity.id, to: storage)
         do throws(StorageOpenError) { try identity.join(ring.clusterID, in: directory) } catch {
             onFailure?(.storage(error))
         }
@@ -428,7 +424,6 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
         observer.note(
             .info,
             "\(identity.name) (\(identity.id)) at \(identity.address), \(member.state), is removed from the members")
-        census.forget(identity.id)
         memberNews.forget(identity.id)
         links.unlinkBulk(to: identity.id)
         clocks.forget(identity.id)
@@ -469,10 +464,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
     func connectionOpened(_ connection: Connection) {
         traffic.opened(connection)
         inbound.count(connection.peer, isOutgoing: connection.isOutgoing, isOpen: true)
-        census.record(connection)
-        if connection.purpose == .bulk { census.save(ring: core.ring, own: transport.identity.id, to: storage) }
         links.retry(connection.peer)
-        if connection.purpose == .bulk { handle(.peerFeatures(connection.peer.id, connection.features)) }
         switch (connection.purpose, connection.isOutgoing) {
         case (.control, let isOutgoing):
             handshakes.recordSuccess(with: connection.remoteAddress)

@@ -75,11 +75,10 @@ final class PeerLinks {
 
     var controlConnections: [Connection] { control.values.compactMap(\.connection) }
 
-    /// Dials the address if it is new. The message is dropped while there is no connection, or if the peer could not read it.
+    /// Dials the address if it is new. The message is dropped while there is no connection.
     func sendGossip(_ bytes: [UInt8], to address: String, for delegate: any ConnectionDelegate) {
         let link = control[address] ?? linkControl(at: address, for: delegate)
-        let features = MembershipMessage.requiredFeatures(of: bytes)
-        guard let connection = link.connection, connection.features.contains(features) else { return }
+        guard let connection = link.connection else { return }
         connection.send(.gossip(bytes), requestID: .oneWay, answer: false)
         connection.flush()
     }

@@ -111,6 +111,12 @@ package final class StormoNode: ServiceLifecycle.Service {
             let storage = try StorageEngine.open(configuration: configuration.storage, salvage: salvage) {
                 relay.durable($0)
             }
+            if let version = StoredProtocolVersion.advance(in: storage) {
+                try? storage.close()
+                throw .unknownVersion(
+                    file: "the protocol of \(configuration.storage.directory)", found: UInt64(version),
+                    known: UInt64(Handshake.version))
+            }
             var random = SystemRandomNumberGenerator()
             let identity = try NodeIdentity.start(
                 in: configuration.storage.directory, name: configuration.name, clusterName: configuration.clusterName,

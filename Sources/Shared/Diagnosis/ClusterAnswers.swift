@@ -16,10 +16,10 @@ package struct ClusterAnswers: Sendable {
     package var reachedFromHere: Set<NodeID> = []
     /// For each of those, the nodes that it is connected to, and itself. In a split network that is its side.
     package var farSides: [NodeID: Set<NodeID>] = [:]
+    /// The members that refuse each other for their protocol versions.
+    package var split = VersionSplit()
     /// What runs on the nodes that answer.
     package var about: [NodeID: About] = [:]
-    /// The features of members and connected processes; nil when they were not asked for.
-    package var features: ClusterFeatures?
     /// All topics, or why they are not known.
     package var topics: Result<[TopicInfo], ClientError> = .success([])
     /// What is known of the topics if `topics` has failed.
@@ -79,6 +79,7 @@ package struct ClusterAnswers: Sendable {
         for (node, report) in await client.fromNodes(
             heard, { client, node throws(ClientError) in try await client.peers(of: node) })
         {
+            split.record(report, of: node)
             if cluster.state(of: node) == .alive {
                 peers[node] = report
             } else {
@@ -96,7 +97,6 @@ package struct ClusterAnswers: Sendable {
         let about = SideTask {
             await client.fromNodes(heard) { client, node throws(ClientError) in try await client.about(node) }
         }
-        let features = SideTask { await client.features() }
         if model.servesAllKeys(.read) {
             await readContents(client, includesGroups: includesGroups)
         } else {
@@ -107,7 +107,6 @@ package struct ClusterAnswers: Sendable {
             queuePlaces = survivingTopics?.queues ?? []
         }
         self.about = await about.value
-        self.features = await features.value
     }
 
     private mutating func readContents(_ client: StormoClient, includesGroups: Bool) async {
@@ -140,6 +139,11 @@ package struct ClusterAnswers: Sendable {
             answers = try await ask()
         }
         return answers
+    }
+
+    /// A member's state for reports. One that runs on the far side of a version split is neither alive nor dead.
+    package func stateText(of node: NodeID) -> String {
+        split.nodes.contains(node) && cluster.state(of: node) != .alive ? "wrong_version" : cluster.stateText(of: node)
     }
 
     /// All topics, or else those that could be described.

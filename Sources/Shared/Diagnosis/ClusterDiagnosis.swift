@@ -24,9 +24,9 @@ package struct ClusterDiagnosis {
         labels = NodeLabels(cluster.ringMembers)
         clocks = ClockComparison(answers, labels)
         oneWay = OneWayNodes(answers)
-        // A node that connects to the others is no more lost than one that answers here.
+        // A node that connects to the others, or refuses them, is no more lost than one that answers here.
         var running = answers
-        running.reachedFromHere.formUnion(oneWay.nodes)
+        running.reachedFromHere.formUnion(oneWay.nodes.union(answers.split.nodes))
         (hosts, advice) = (HostHealth(running), ReplacementAdvice(running))
     }
 
@@ -49,8 +49,9 @@ package struct ClusterDiagnosis {
             ZoneLoss(answers, model).problems, Delays(answers).problems, EarlySigns(answers, labels).problems,
             QueueHealth(answers).problems,
             KeyStorageHealth(answers).problems, BackupHealth(answers.backups).problems,
+            VersionSplit.refusedGateways(answers),
         ]
-        return Array(groups.joined())
+        return answers.split.explaining(Array(groups.joined()), labels)
     }
 
     private var lostDirectories: [Problem] {
@@ -126,7 +127,7 @@ package struct ClusterDiagnosis {
         let isLeaving = ring.next.map { $0.member(member.id) == nil } ?? false
         switch cluster.state(of: member.id) {
         case .alive: return working(member, label)
-        case _ where isLeaving: return nil
+        case _ where isLeaving || answers.split.nodes.contains(member.id): return nil
         case .suspect:
             return Problem(.nodeDown, "\(label) does not answer the other nodes", fix: "look at its host and its log")
         case .dead, .left, nil:
@@ -224,7 +225,7 @@ package struct ClusterDiagnosis {
     package var notes: [String] {
         guard !answers.isCutOff else { return [] }
         var notes = Redundancy(answers).notes + Delays(answers).notes + QueueHealth(answers).notes
-        notes += UnfinishedUpgrade(answers).notes + ClusterTimeHealth(answers).notes + SlowLinks(answers).notes
+        notes += ClusterTimeHealth(answers).notes + SlowLinks(answers).notes
         notes += ZoneLoss(answers, model).notes + StoredDamage(answers, labels).notes
         notes += KeyStorageHealth(answers).notes + TrailingNodes(answers.statistics).notes(in: answers.cluster)
         notes += BackupHealth(answers.backups).notes + IdleGroups(answers).notes

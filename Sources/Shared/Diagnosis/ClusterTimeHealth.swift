@@ -7,7 +7,6 @@ package struct ClusterTimeHealth {
     package private(set) var problems: [Problem] = []
     package private(set) var notes: [String] = []
 
-    /// Nodes of earlier releases report none of these statistics.
     package init(_ answers: ClusterAnswers) {
         let nodes = answers.reportingNodes
         func reports(_ statistic: Statistic) -> [(name: String, ms: UInt64)] {

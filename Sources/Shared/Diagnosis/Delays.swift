@@ -26,7 +26,6 @@ package struct Delays {
     /// The delays that have ended.
     package private(set) var notes: [String] = []
 
-    /// Nodes of older versions report no delays.
     package init(_ answers: ClusterAnswers) {
         let nodes = answers.reportingNodes
         // Causes come before their symptoms.

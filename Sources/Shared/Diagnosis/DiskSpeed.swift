@@ -7,20 +7,13 @@ struct DiskSpeed {
     private static let slowSecondsMin: UInt64 = 5
     /// A sync that has lasted this long hangs, in milliseconds.
     private static let hungMsMin: UInt64 = 2_000
-    /// Nodes of earlier releases only report totals since their start. Their average counts from this many syncs on.
-    private static let syncsMin: UInt64 = 100
-    /// The highest average that is not slow, in microseconds.
-    private static let averageUsMax: UInt64 = 50_000
 
     private let statistics: NodeStatistics
 
     init(_ statistics: NodeStatistics) { self.statistics = statistics }
 
-    /// Whether writes that wait for this disk time out. Nodes before 0.8.0 report only their times.
-    var isStalled: Bool {
-        statistics[.diskStalled].map { $0 > 0 }
-            ?? (max(Double(statistics[.syncWaitMs] ?? 0), slowSyncMs ?? 0) >= Double(Self.hungMsMin))
-    }
+    /// Whether writes that wait for this disk time out.
+    var isStalled: Bool { statistics[.diskStalled] ?? 0 > 0 }
 
     /// A publish waits for up to two syncs, and by default for ten seconds.
     var outlastsPublishes: Bool { max(statistics[.syncWaitMs] ?? 0, statistics[.recentSlowSyncMs] ?? 0) >= 5_000 }
@@ -50,12 +43,7 @@ struct DiskSpeed {
     }
 
     private var slowSyncMs: Double? {
-        if let seconds = statistics[.recentSlowSyncIntervals] {
-            return seconds >= Self.slowSecondsMin ? statistics[.recentSlowSyncMs].map { Double($0) } : nil
-        }
-        guard let syncs = statistics[.storageJournalSyncs], syncs >= Self.syncsMin,
-            let totalUs = statistics[.storageJournalSyncUs], totalUs / syncs > Self.averageUsMax
-        else { return nil }
-        return Double(totalUs / syncs) / 1_000
+        guard statistics[.recentSlowSyncIntervals] ?? 0 >= Self.slowSecondsMin else { return nil }
+        return statistics[.recentSlowSyncMs].map { Double($0) }
     }
 }

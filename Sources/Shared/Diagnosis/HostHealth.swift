@@ -73,7 +73,7 @@ package struct HostHealth {
         guard ring.ignoresHosts else { return nil }
         return Problem(
             .sharedHost, "a node of an older version laid out the ring, so replicas may share a host",
-            fix: "upgrade all nodes, then run 'stormo ring set-replicas \(ring.replicationFactor) --wait'")
+            fix: "run 'stormo ring set-replicas \(ring.replicationFactor) --wait'")
     }
 
     private var sharedPartitions: Problem? {
@@ -92,6 +92,6 @@ package struct HostHealth {
         guard count > 0 else { return nil }
         return Problem(
             .sharedHost, "\(count) \(count == 1 ? "partition has" : "partitions have") two replicas on one host",
-            fix: "they move by themselves once all nodes are upgraded")
+            fix: "they move by themselves while all nodes run")
     }
 }

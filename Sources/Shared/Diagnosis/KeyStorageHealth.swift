@@ -2,7 +2,7 @@ import Settings
 import StormoClient
 import Wire
 
-/// The state of the sorted runs that hold the nodes' keys. Nodes of older versions report none.
+/// The state of the sorted runs that hold the nodes' keys.
 package struct KeyStorageHealth {
     /// Up to 12 runs in a key range are normal, and at 24 flushes wait for merges.
     private static let rangeRunsMax: UInt64 = 18

@@ -29,6 +29,7 @@ package struct Problem: Encodable, Sendable, Hashable {
         case certificateExpired = "certificate_expired"
         case credentialsUnusable = "credentials_unusable"
         case differentVersions = "different_versions"
+        case wrongVersion = "wrong_version"
         case differentSettings = "different_settings"
         case ignoredZone = "ignored_zone"
         case unfinishedRestore = "unfinished_restore"

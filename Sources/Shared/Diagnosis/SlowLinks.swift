@@ -9,7 +9,6 @@ package struct SlowLinks {
     /// One for each such node.
     package let notes: [String]
 
-    /// Nodes of earlier releases report no round trips.
     package init(_ answers: ClusterAnswers) {
         let nodes = answers.reportingNodes.compactMap { node in
             node.statistics[.peerRoundTrip].map { (name: node.name, ms: $0, isDistant: node.statistics[.distant] == 1) }

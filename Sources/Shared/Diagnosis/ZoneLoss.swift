@@ -37,7 +37,7 @@ package struct ZoneLoss {
         if !ring.layout.canSurviveZone(replicas: ring.replicas) {
             notes.append("\(worst): \(Self.remedy(replicas: ring.replicas))")
         } else if ring.isOutdated {
-            let fix = "once all nodes are upgraded, run 'stormo ring set-replicas \(ring.replicationFactor) --wait'"
+            let fix = "run 'stormo ring set-replicas \(ring.replicationFactor) --wait'"
             problems.append(Problem(.sharedZone, worst, fix: fix))
         }
     }

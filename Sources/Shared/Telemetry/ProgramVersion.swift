@@ -1,7 +1,7 @@
 /// The version that every process of this build reports.
 package enum ProgramVersion {
     /// Changes together with CHANGELOG.md and `clients/python/pyproject.toml`.
-    private static let number = "0.8.0"
+    private static let number = "0.9.0"
     /// Ends the version of a debug build, so that reports, packages and benchmarks show it.
     package static let unoptimisedMark = "+unoptimised"
 

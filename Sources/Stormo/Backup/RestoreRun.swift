@@ -63,7 +63,6 @@ struct RestoreRun: Sendable {
     }
 
     private func restore(_ items: [KeyPart.Item]) async throws {
-        if items.contains(where: { $0.key.starts(with: TimerKey.prefix) }) { try await client.require(.timers) }
         try await withThrowingTaskGroup(of: Void.self) { group in
             for (index, item) in items.enumerated() {
                 if index >= Self.keysMax { try await group.next() }

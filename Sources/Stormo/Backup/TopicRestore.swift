@@ -16,9 +16,7 @@ struct TopicRestore: Sendable {
 
     /// Creates the topic with the saved settings, or returns the one that has its name.
     func create() async throws -> TopicInfo {
-        if (try? await client.require(.topicOrigins)) != nil {
-            try await BackupRetry.run { try await client.reserveTopic(name, saved.configuration, origin: saved.origin) }
-        }
+        try await BackupRetry.run { try await client.reserveTopic(name, saved.configuration, origin: saved.origin) }
         let topic = try await BackupRetry.run { try await client.topic(name, creating: saved.configuration) }
         guard let topic else { throw BackupError.log("topic '\(name)' could not be made") }
         return topic
@@ -27,27 +25,17 @@ struct TopicRestore: Sendable {
     /// Appends the saved records that the topic lacks. Each partition must be empty or hold the beginning of the saved one.
     /// The topic then has no retention until `StormoClient.startRetention`.
     func appendRecords(to topic: TopicInfo) async throws {
-        let keepsTimes = try await storeOrigin(in: topic)
+        try await BackupRetry.run { try await client.beginRestore(of: topic, origin: saved.origin) }
         _ = try await pipelined(Array(saved.partitions.indices), inFlightMax: Self.partitionsMax) { index in
             let id = PartitionID(topic: topic.id, index: UInt32(index))
-            try await append(saved.partitions[index], to: id, keepsTimes: keepsTimes)
+            try await append(saved.partitions[index], to: id)
         }
     }
 
-    /// Returns false if the cluster cannot keep an origin yet.
-    private func storeOrigin(in topic: TopicInfo) async throws -> Bool {
-        do { try await client.require(.topicOrigins) } catch {
-            Console.warning("the records of topic '\(name)' get the present time: \(error)")
-            return false
-        }
-        try await BackupRetry.run { try await client.beginRestore(of: topic, origin: saved.origin) }
-        return true
-    }
-
-    private func append(_ partition: BackupManifest.Partition, to id: PartitionID, keepsTimes: Bool) async throws {
+    private func append(_ partition: BackupManifest.Partition, to id: PartitionID) async throws {
         let end = try await BackupRetry.run { try await client.find(name, partition: id.index, .latest).highWatermark }
         var writer = client.batchWriter(of: id, topic: name, from: end)
-        writer.keepsTimes = keepsTimes
+        writer.keepsTimes = true
         let times = SavedTimes(in: entry.manifest, for: client)
         if end < partition.firstOffset {
             let first = try partition.parts.first.flatMap {

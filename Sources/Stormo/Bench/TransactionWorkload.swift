@@ -18,9 +18,7 @@ struct TransactionWorkload: BenchWorkload {
 
     var title: String { hasHotKey ? "kv txn, hot key" : "kv txn" }
 
-    func prepare(_ client: StormoClient, progress: @Sendable (String) -> Void) async throws {
-        try await client.require(.transactions)
-    }
+    func prepare(_ client: StormoClient, progress: @Sendable (String) -> Void) async throws {}
 
     func worker(_ number: Int) -> Worker {
         Worker(keys: (0..<(hasHotKey ? 1 : 2)).map { Key("bench-txn:\(number):\($0)") })

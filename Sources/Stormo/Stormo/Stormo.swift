@@ -58,7 +58,7 @@ struct StormoCommand: AsyncParsableCommand {
     private static let access: [any ParsableCommand.Type] = [UserCommand.self, TokenCommand.self, CertCommand.self]
     private static let tools: [any ParsableCommand.Type] = [
         CallCommand.self, BenchCommand.self, ContextCommand.self, ConfigCommand.self, ReferenceCommand.self,
-        AttachedPagesCommand.self,
+        AttachedPagesCommand.self, ProtocolVersionCommand.self,
     ]
 
     /// Runs the command and ends the process: whatever goes wrong is one line on standard error and an exit code.

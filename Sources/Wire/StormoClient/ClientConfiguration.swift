@@ -14,6 +14,8 @@ public struct ClientConfiguration: Sendable {
     package var credentialFiles: CredentialFiles?
     /// What this process is.
     public var role: Role
+    /// Whether it shares stored formats with the other gateways and agents, and so must speak the nodes' own protocol version.
+    package var isPartOfCluster = false
     /// Its name, shown to operators.
     public var name: String
     /// How long `StormoClient.connect` waits for the cluster, in milliseconds.

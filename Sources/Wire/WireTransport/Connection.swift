@@ -8,8 +8,10 @@ package final class Connection: @unchecked Sendable {
     package let peer: PeerIdentity
     /// The cluster's id as the other side knew it when the connection opened; `.none` before bootstrap.
     package let peerClusterID: ClusterID
-    /// What both sides know.
-    package let features: ProtocolFeatures
+    /// The protocol version in force.
+    package let version: UInt16
+    /// Whether the client has asked for the announcements of its bounded writes.
+    package let takesAnnouncements: Bool
     /// What the connection carries.
     package let purpose: ConnectionPurpose
     /// The time in the last frame of the other side's handshake: that of a node's host for nodes, the node's own for clients.
@@ -53,7 +55,8 @@ package final class Connection: @unchecked Sendable {
     ) {
         peer = agreement.peer
         peerClusterID = agreement.clusterID
-        features = agreement.features
+        version = agreement.version
+        takesAnnouncements = agreement.features & Handshake.announcementsFeature != 0
         purpose = agreement.purpose
         self.peerTime = peerTime
         self.isOutgoing = isOutgoing
@@ -71,8 +74,8 @@ package final class Connection: @unchecked Sendable {
     /// Whether frames still go out.
     package internal(set) var isOpen = true
 
-    /// Encodes a frame into the connection's buffer; `flush` sends it. Dropped when the connection is closed. The trace is
-    /// left out when the other side does not know of traces. Frames that share a `stamp` of the delegate are checked once by their receiver.
+    /// Encodes a frame into the connection's buffer; `flush` sends it. Dropped when the connection is closed.
+    /// Frames that share a `stamp` of the delegate are checked once by their receiver.
     /// Returns what may be passed as `compressed` when the same message goes to another peer.
     @discardableResult
     package func send(
@@ -88,7 +91,7 @@ package final class Connection: @unchecked Sendable {
         if isBounded { flags.insert(.bounded) }
         let compressed = encoder.append(
             message, requestID: requestID, flags: flags, time: time, epoch: stamp.epoch,
-            trace: features.contains(.traceContext) ? trace : nil, compressed: compressed)
+            trace: trace, compressed: compressed)
         framesOut &+= 1
         if let observer = delegate.frameObserver {
             encoder.output.bytes.withUnsafeBytes { bytes in

@@ -204,11 +204,12 @@ final class ConnectionHandler: ChannelInboundHandler {
         guard case .closed = state, closeReason == nil else { return }
         if let address = context.remoteAddress { remoteAddress = Self.text(of: address) }
         var random = SystemRandomNumberGenerator()
-        let terms = HandshakeMachine.Terms(
+        var terms = HandshakeMachine.Terms(
             clusterName: configuration.clusterName, clusterID: delegate.clusterID,
             secrets: configuration.credentials.current.secrets,
             identity: configuration.identity,
             nonce: (0..<Handshake.nonceBytes).map { _ in UInt8.random(in: .min ... .max, using: &random) })
+        terms.versionMin = configuration.versionMin
         var machine = purpose.map { HandshakeMachine.connecting(terms, purpose: $0) } ?? .listening(terms)
         let first = machine.start()
         state = .handshake(machine)

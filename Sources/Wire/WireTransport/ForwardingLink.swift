@@ -69,9 +69,6 @@ final class ForwardingLink: ConnectionDelegate, @unchecked Sendable {
             let reason = isDraining ? "it is shutting down" : link?.lastFailure?.reason ?? "it is being connected"
             return origin.refuse(.notReady, "'\(name)' cannot forward to '\(target.name)': \(reason)")
         }
-        guard connection.features.contains(request.type.requiredFeature) else {
-            return origin.refuse(.invalid, "'\(target.name)' runs an older version, which does not know this")
-        }
         guard pending.count < Self.pendingMax, connection.bufferedBytes < Self.bufferedBytesMax else {
             return origin.refuse(
                 .overloaded, "'\(name)' has \(pending.count) forwarded requests waiting for '\(target.name)'")

@@ -23,6 +23,8 @@ package struct HandshakeMachine: Sendable {
         package var identity: PeerIdentity
         /// Thirty-two fresh random bytes.
         package var nonce: [UInt8]
+        /// The lowest version that this side offers when it connects.
+        package var versionMin = Handshake.version
 
         package init(
             clusterName: String, clusterID: ClusterID, secrets: [[UInt8]], identity: PeerIdentity, nonce: [UInt8]
@@ -43,8 +45,10 @@ package struct HandshakeMachine: Sendable {
         package var clusterID: ClusterID
         /// What the connection carries.
         package var purpose: ConnectionPurpose
-        /// What both sides know.
-        package var features: ProtocolFeatures = []
+        /// The protocol version in force.
+        package var version = Handshake.version
+        /// The bits that the listening side has confirmed.
+        package var features: UInt64 = 0
     }
 
     /// What to do next.
@@ -96,8 +100,7 @@ package struct HandshakeMachine: Sendable {
     package mutating func start() -> Message? {
         guard case .connecting(let purpose) = state else { return nil }
         let hello = Hello(
-            versionMin: Handshake.version, versionMax: Handshake.version, features: ProtocolFeatures.known.rawValue,
-            purpose: purpose,
+            versionMin: terms.versionMin, versionMax: Handshake.version, features: Handshake.features, purpose: purpose,
             clusterName: terms.clusterName, clusterID: terms.clusterID, identity: terms.identity, nonce: terms.nonce)
         state = .awaitingChallenge(hello)
         return .hello(hello)
@@ -131,7 +134,7 @@ package struct HandshakeMachine: Sendable {
         let mac = SecretMAC.code(secret: secret, label: Handshake.listenerLabel, hello: hello, challenge: challenge)
         let agreement = Agreement(
             peer: hello.identity, clusterID: hello.clusterID, purpose: hello.purpose,
-            features: ProtocolFeatures(rawValue: challenge.features))
+            version: challenge.version, features: challenge.features)
         return .open(agreement, .welcome(SecretProof(mac: mac)))
     }
 
@@ -143,12 +146,16 @@ package struct HandshakeMachine: Sendable {
 
     // MARK: The listening side
 
+    /// Users' programs connect as agents, so only nodes and gateways can be held to this side's version.
+    private static func version(for hello: Hello) -> UInt16? {
+        let isClient = hello.purpose == .client && [.agent, .tool].contains(hello.identity.role)
+        return [Handshake.version, isClient ? Handshake.clientVersion : Handshake.version]
+            .first { hello.versionMin <= $0 && $0 <= hello.versionMax }
+    }
+
     private mutating func take(_ hello: Hello) -> Action {
-        guard hello.versionMin <= Handshake.version, Handshake.version <= hello.versionMax else {
-            return refuse(
-                .wrongVersion,
-                "\(me) speaks protocol version \(Handshake.version), you speak \(hello.versionMin) to \(hello.versionMax): "
-                    + "run the same release on both sides, or one that lies between them")
+        guard let version = Self.version(for: hello) else {
+            return refuse(.wrongVersion, VersionMismatch.text(of: terms.identity.name, refusing: hello))
         }
         guard hello.clusterName == terms.clusterName else {
             return refuse(
@@ -158,7 +165,7 @@ package struct HandshakeMachine: Sendable {
         }
         if let error = mismatch(hello.clusterID) { return refuse(error) }
         let challenge = Challenge(
-            version: Handshake.version, features: hello.features & ProtocolFeatures.known.rawValue,
+            version: version, features: hello.features & Handshake.features,
             clusterID: terms.clusterID, identity: terms.identity, nonce: terms.nonce)
         state = .awaitingProof(hello, challenge)
         return .send(.challenge(challenge))
@@ -178,11 +185,15 @@ package struct HandshakeMachine: Sendable {
     // MARK: The connecting side
 
     private mutating func take(_ challenge: Challenge, _ hello: Hello) -> Action {
-        guard challenge.version == Handshake.version, challenge.features & ~hello.features == 0 else {
+        guard (hello.versionMin...hello.versionMax).contains(challenge.version) else {
             return refuse(
                 .wrongVersion,
-                "\(me) offered protocol version \(Handshake.version) with features \(hello.features), you chose version "
-                    + "\(challenge.version) with features \(challenge.features): run the same release on both sides")
+                "\(me) offered protocol versions \(hello.versionMin) to \(hello.versionMax), you chose \(challenge.version)"
+            )
+        }
+        guard challenge.features == hello.features else {
+            return refuse(
+                .wrongVersion, "'\(challenge.identity.name)' runs a release before 0.8.0: upgrade the cluster")
         }
         if let error = mismatch(challenge.clusterID) { return refuse(error) }
         let secret = terms.secrets[0]
@@ -192,7 +203,7 @@ package struct HandshakeMachine: Sendable {
             secret: secret, label: Handshake.listenerLabel, hello: hello, challenge: challenge)
         let agreement = Agreement(
             peer: challenge.identity, clusterID: challenge.clusterID, purpose: hello.purpose,
-            features: ProtocolFeatures(rawValue: challenge.features))
+            version: challenge.version, features: challenge.features)
         state = .awaitingWelcome(agreement, expected: expected)
         return .send(.proof(SecretProof(mac: mac)))
     }

@@ -8,6 +8,8 @@ package struct TransportConfiguration: Sendable {
     package var credentials: Credentials
     /// How this process identifies itself to its peers.
     package var identity: PeerIdentity
+    /// The lowest protocol version that this process offers.
+    package var versionMin = Handshake.version
 
     /// How long a peer may take from the first byte to the end of the handshake, in milliseconds: a few round trips
     /// over a bad line; a stranger who says nothing holds a descriptor no longer.

@@ -22,24 +22,6 @@ struct ClosureTests {
     var circle: AreaShape { .circle(center: place, radiusM: 300) }
     let hour = ClosureEnd.after(3_600_000)
 
-    @Test func newFormatsWaitUntilOlderProcessesAreGone() async throws {
-        let store = memoryStore(cluster, clock: clock)
-        let demand = DeliveryDemand(origin: place.moved(-2_000, 0), destination: place.moved(-2_000, 900), weightKg: 1)
-        cluster.setOlderProcess(isConnected: true)
-        await #expect(throws: FleetStoreError.cluster(.refused(.upgradeRequired, "closures and published airspace"))) {
-            try await store.close(circle, name: "Fire", end: hour)
-        }
-        await #expect(throws: FleetStoreError.self) {
-            try await store.createDelivery(demand, terms: DeliveryTerms(reference: "A-1"))
-        }
-        #expect(try await store.zones() == .rome)
-        #expect(try await store.createDelivery(demand).isNew)
-
-        cluster.setOlderProcess(isConnected: false)
-        _ = try await store.close(circle, name: "Fire", end: hour)
-        #expect(try await store.createDelivery(demand, terms: DeliveryTerms(reference: "A-1")).isNew)
-    }
-
     @Test func aClosureBeginsAndEndsInEveryProcessWithoutAWrite() async throws {
         let (writer, reader) = (memoryStore(cluster, clock: clock), memoryStore(cluster, clock: clock))
         let startMs = clock.next() + 7_200_000

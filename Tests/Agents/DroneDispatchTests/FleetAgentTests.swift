@@ -133,9 +133,8 @@ struct FleetAgentTests {
         await standby.value
     }
 
-    @Test func aDispatcherWaitsForTheUpgradeAndFinishesWhatAReleaseLeft() async throws {
+    @Test func aDispatcherFinishesWhatAReleaseLeft() async throws {
         let cluster = MemoryCluster()
-        cluster.setOlderNode(isMember: true)
         let gateway = store(cluster, "gateway")
         let (origin, destination) = (City.rome.chargePoints[0].position, City.rome.chargePoints[1].position)
         for (id, status, revision) in [("A", DeliveryStatus.pending, 1), ("B", .cancelled, 2)] {
@@ -151,9 +150,6 @@ struct FleetAgentTests {
         _ = try await gateway.registerDrone(drone.assigned(mission, token: nil))
         let dispatcher = dispatcher(cluster, "dispatcher-1")
         let work = Task { await dispatcher.run() }
-        #expect(await eventually { dispatcher.counters[.clusterErrors] > 1 })
-        #expect(cluster.keys(prefix: "\u{0}lock/").isEmpty)
-        cluster.setOlderNode(isMember: false)
         #expect(try await eventually { try await gateway.delivery("A")?.value.droneID == "d" })
         work.cancel()
         await work.value

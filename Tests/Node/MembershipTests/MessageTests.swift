@@ -42,7 +42,6 @@ import Wire
 
     @Test(arguments: contents) func earlierReleasesAreSentOnlyTheKindsThatTheyKnow(content: MembershipMessage.Content) {
         let bytes = Self.message(content).encoded()
-        #expect(MembershipMessage.requiredFeatures(of: bytes) == (bytes[1] > 8 ? .fifthRelease : []))
     }
 
     @Test func liesAreRefused() {

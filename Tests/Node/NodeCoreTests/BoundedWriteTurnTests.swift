@@ -6,7 +6,7 @@ import Wire
 
 @Suite struct BoundedWriteTurnTests {
     @Test func `a write whose promised ballot is past its bound leaves the key usable`() throws {
-        let scene = TransactionCluster.current()
+        let scene = TransactionCluster()
         let key = Key("k")
         func write(_ change: RegisterChange) -> Message {
             .writeRequest(WriteRequest(key: key, consistency: .quorum, change: change))

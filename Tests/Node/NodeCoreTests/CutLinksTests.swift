@@ -6,7 +6,6 @@ import Wire
 @Suite struct CutLinksTests {
     @Test func `a node counts a link that stays down, until the other end is dead`() {
         let cluster = TransactionCluster().cluster
-        cluster.features = .known
         var counts: [UInt64?] {
             cluster.nodes.map { $0?.gauges.first { $0.name == Statistic.linksCut.name }?.value }
         }

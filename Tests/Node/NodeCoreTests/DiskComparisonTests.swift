@@ -5,7 +5,7 @@ import Wire
 @testable import Simulation
 
 @Suite struct DiskComparisonTests {
-    private let scene = TransactionCluster.current(nodes: 4)
+    private let scene = TransactionCluster(nodes: 4, members: 3)
 
     private func nodes(with gauge: String) -> [Int] {
         (0..<4).filter { scene.cluster.nodes[$0]?.gauges.contains { $0.name == gauge && $0.value > 0 } == true }

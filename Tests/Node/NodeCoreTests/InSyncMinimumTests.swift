@@ -33,7 +33,6 @@ import Wire
 
     @Test func `an alteration reaches a thousand resting partitions`() throws {
         let scene = try TopicScene(TopicConfiguration(partitions: 1_000))
-        scene.cluster.features = [.fourthRelease]
         scene.cluster.skipsIdleTicks = true
         scene.cluster.run(forMs: 2_000)
         let strict = TopicConfiguration(partitions: 1_000, minInSync: 3)

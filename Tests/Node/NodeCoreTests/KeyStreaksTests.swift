@@ -8,8 +8,6 @@ import Wire
     private let keys = [Key("a"), Key("b")]
     private let scene = TransactionCluster()
 
-    init() { scene.cluster.features = [.rollback, .transactions, .fourthRelease] }
-
     /// The requests between nodes about the keys, during ten transactions.
     private func requests(at node: Int = 0, pauseMs: UInt64 = 0) -> [MessageType: Int] {
         var counts: [MessageType: Int] = [:]
@@ -38,13 +36,6 @@ import Wire
         _ = requests(pauseMs: 50)
         let counts = requests(pauseMs: 50)
         #expect(counts[.accept] == 80 && counts[.prepare] == nil)
-    }
-
-    @Test func `no key is kept beside a node of release 0_3`() {
-        scene.cluster.input(0, .peerFeatures(NodeID(3), [.rollback, .transactions]))
-        _ = scene.runStreak(on: keys)
-        #expect(requests()[.accept] ?? 0 > 70)
-        #expect(scene.cluster.nodes[0]?.counters[.releasesCarried] == 0)
     }
 
     @Test func `a refused transaction ends a streak and loses no write`() {

@@ -17,7 +17,6 @@ import Wire
         (limits.partitions.emptiedBatchAgeMs, limits.partitions.compactionSliceBytes) = (10_000, 200)
         scene = try TopicScene(
             TopicConfiguration(partitions: 1, replicationFactor: 3, cleanup: .compact), limits: limits)
-        scene.cluster.features = .known
         for round in 0..<4 { try scene.publish(["a=\(round)"], keyed: true) }
         primary = try #require(scene.primary)
     }
@@ -45,11 +44,6 @@ import Wire
         #expect(batches(primary).map(\.payload.isEmpty) == [true, true, true, false])
         #expect(awaitStarts([0, 3]))
         #expect(try scene.fetched(from: 1)?.values == ["3"])
-    }
-
-    @Test func `no batch is joined during a rolling upgrade`() {
-        scene.cluster.features = ProtocolFeatures.known.subtracting(.sixthRelease)
-        #expect(!awaitStarts([0, 3], at: [primary]))
     }
 
     @Test func `a follower whose log ends within a gap catches up without a cut`() throws {

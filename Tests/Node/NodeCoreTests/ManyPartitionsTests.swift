@@ -14,7 +14,7 @@ import Wire
         (limits.partitions.turnsMax, limits.topics.partitionMovesMax) = (2, 2)
         (limits.partitions.restHeartbeatMs, limits.topics.balanceIntervalMs) = (heartbeatMs, 4_000)
         let scene = try TopicScene(TopicConfiguration(partitions: UInt32(Self.count)), nodes: nodes, limits: limits)
-        (scene.cluster.features, scene.cluster.skipsIdleTicks) = ([.rollback, .fourthRelease], true)
+        scene.cluster.skipsIdleTicks = true
         for index in 0..<Self.count { #expect(scene.askPrimary(try record(scene, index))?.type == .produced) }
         scene.cluster.run(forMs: 6_000)
         return scene

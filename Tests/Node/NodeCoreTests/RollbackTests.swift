@@ -210,20 +210,6 @@ import Wire
         #expect(try scene.fetched(from: 0)?.values == texts(0..<6))
     }
 
-    @Test func `a node votes beside peers of a version without marks, and sends them none`() {
-        var lone = LoneNode(peersAreOlder: true)
-        lone.run(forMs: 10)
-        let read = Message.replicaRead(ReadRequest(key: Key("k"), consistency: .quorum))
-        let header = FrameHeader(
-            type: read.type, requestID: RequestID(7),
-            time: HybridTime(milliseconds: lone.nowMs + LoneNode.wallOffsetMs),
-            epoch: Epoch(1))
-        lone.input(.request(ChannelID(9), peer: NodeID(2), header, read))
-        #expect(lone.answer(of: 7)?.type == .replicaState)
-        lone.run(forMs: 500)
-        #expect(lone.marksSent == 0)
-    }
-
     @Test func `a replica outside of the in-sync set keeps committed records until an unclean election`() throws {
         let scene = try TopicScene(TopicConfiguration(partitions: 1, replicationFactor: 2, minInSync: 1))
         let cluster = scene.cluster

@@ -11,7 +11,6 @@ import Wire
         var limits = CoreLimits()
         change(&limits)
         let scene = try TopicScene(topic, limits: limits)
-        scene.cluster.features = [.rollback, .batchRepair]
         return scene
     }
 

@@ -11,7 +11,6 @@ import Wire
         scene: TransactionCluster, audit: PartitionID, victim: Int
     ) {
         let scene = TransactionCluster(limits: limits)
-        scene.cluster.features = [.rollback, .transactions, .fourthRelease]
         let order = CreateTopic(name: "audit", configuration: TopicConfiguration(partitions: 1, minInSync: 3))
         let made =
             if case .topics(let made)? = scene.ask(.createTopic(order)) { made.topics.first } else { TopicInfo?.none }

@@ -20,7 +20,7 @@ import Wire
     private static func busyCluster(upkeepMs: UInt64) -> TransactionCluster {
         var limits = CoreLimits()
         limits.ballotCeilingUpkeepMs = upkeepMs
-        let scene = TransactionCluster.current(limits: limits)
+        let scene = TransactionCluster(limits: limits)
         scene.cluster.syncMs = syncMs...syncMs
         scene.cluster.weather.delayMs = 1...1
         scene.publishSteadily(forMs: 2_000)

@@ -7,7 +7,6 @@ import Wire
 @Suite struct SystemSpaceTests {
     private func scene(_ limits: CoreLimits = CoreLimits()) -> TransactionCluster {
         let scene = TransactionCluster(limits: limits)
-        scene.cluster.features = [.rollback, .transactions, .fourthRelease]
         return scene
     }
 

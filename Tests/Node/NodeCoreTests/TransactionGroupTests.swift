@@ -6,7 +6,7 @@ import Wire
 
 @Suite struct TransactionGroupTests {
     private let stock = Key("stock")
-    private let scene = TransactionCluster.current()
+    private let scene = TransactionCluster()
 
     init() { scene.publishSteadily(forMs: 1) }
 

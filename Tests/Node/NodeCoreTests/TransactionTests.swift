@@ -146,15 +146,6 @@ import Wire
         #expect([send(1), send(2), send(3)] == [[true, false], [true, true], nil])
     }
 
-    @Test func `a node that ran no transaction refuses to add an older node`() {
-        let scene = TransactionCluster(nodes: 4, members: 3)
-        _ = scene.ask(.transact(scene.increment([a])))
-        scene.cluster.input(1, .peerFeatures(NodeID(4), [.rollback]))
-        scene.cluster.run(forMs: 1_000)
-        let refusal = error(scene.ask(.changeRing(ChangeRing(change: .add("n4"), dryRun: false)), at: 1))
-        #expect(refusal?.detail.contains("uses transactions") == true)
-    }
-
     @Test func `slots and outcomes of format 1 stay readable`() throws {
         func word(_ low: UInt8) -> [UInt8] { [low, 0, 0, 0, 0, 0, 0, 0] }
         let (ballot, stored) = (Ballot(time: HybridTime(5), node: NodeID(2)), word(5) + word(2))

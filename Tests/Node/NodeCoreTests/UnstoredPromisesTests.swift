@@ -20,7 +20,7 @@ import Wire
         var limits = CoreLimits()
         limits.replica.unstoredPromisesMax = 400
         limits.operationTimeoutMs = 300
-        let scene = TransactionCluster.current(limits: limits)
+        let scene = TransactionCluster(limits: limits)
         for number in 0..<1_000 { refuseWrite(of: Key("k\(number)"), in: scene) }
         #expect(scene.cluster.stores.allSatisfy { $0.registers.keys.allSatisfy(\.isSystem) })
         #expect(scene.cluster.nodes.allSatisfy { $0?.unstoredPromises.floor != .zero })
@@ -28,7 +28,7 @@ import Wire
     }
 
     @Test func `a rolling restart pauses no write`() {
-        let scene = TransactionCluster.current()
+        let scene = TransactionCluster()
         refuseWrite(of: key, in: scene)
         for node in [1, 2, 1] {
             scene.cluster.input(node, .leaving)
@@ -49,7 +49,7 @@ import Wire
     }
 
     @Test func `a crash of all nodes makes no scan read the expired values`() {
-        let scene = TransactionCluster.current()
+        let scene = TransactionCluster()
         refuseWrite(of: key, in: scene)
         _ = scene.ask(.put(1, to: Key("expiring"), ttlMs: 500))
         scene.cluster.run(forMs: 20)

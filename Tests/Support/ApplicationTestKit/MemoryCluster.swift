@@ -13,11 +13,9 @@ package final class MemoryCluster: ApplicationCluster {
         var followers: [String: [AsyncStream<PositionedRecord>.Continuation]] = [:]
         var fault: (@Sendable (Operation) -> Fault?)?
         var writes = 0
-        var hasOlderProcess = false
         var renewalDelaysMs: [String: Int] = [:]
         var heldPrefix: String?
         var isHolding = false
-        var hasOlderNode = false
 
         mutating func write(_ content: Cell.Content, at key: Key) -> Ballot {
             let version = Ballot(time: HybridTime(nextVersion), node: NodeID(1))
@@ -68,17 +66,6 @@ package final class MemoryCluster: ApplicationCluster {
     /// Sets or clears what goes wrong.
     package func setFault(_ fault: (@Sendable (Operation) -> Fault?)?) {
         state.withLock { $0.fault = fault }
-    }
-
-    /// Lets a process of an earlier release join or leave.
-    package func setOlderProcess(isConnected: Bool) { state.withLock { $0.hasOlderProcess = isConnected } }
-
-    /// Lets a node without transactions join or leave.
-    package func setOlderNode(isMember: Bool) { state.withLock { $0.hasOlderNode = isMember } }
-
-    /// Refuses every format while an older process is connected.
-    package func require(_ format: StoredFormat) async throws(ClientError) {
-        if state.withLock({ $0.hasOlderProcess }) { throw .refused(.upgradeRequired, format.name) }
     }
 
     /// Lets the holder of a lock wait for the answer to a renewal.
@@ -202,7 +189,6 @@ package final class MemoryCluster: ApplicationCluster {
         -> TransactionResult
     {
         precondition(idempotencyKey == nil && transaction.acks.isEmpty, "a cluster in memory has neither")
-        if state.withLock({ $0.hasOlderNode }) { throw .refused(.upgradeRequired, "transactions") }
         let writes = transaction.writes.map { write -> (key: Key, content: Cell.Content) in
             switch write {
             case .put(let key, let value, _): (key, .value(value))

@@ -127,12 +127,6 @@ struct FrameVector: Decodable {
             ("distantRequest", .distantRequest),
             ("distantNodes", .distantNodes(DistantNodes(nodes: [NodeID(3)]))),
             ("diskReport", .diskReport(DiskReport(syncUs: 30_000, isTrailing: true))),
-            ("clockRequest", .clockRequest),
-            (
-                "clockReading",
-                .clockReading(
-                    ClockReading(hostMs: 1, timeMs: 6, decidedMs: 5, decidedLeadMs: 4, floorMs: 3, isFloorAgreed: true))
-            ),
             ("confirmClocks", .confirmClocks),
             ("timeRequest", .timeRequest),
             (

@@ -18,7 +18,6 @@ import Wire
         }
 
         let version: UInt16
-        let features: [Number]
         let errors: [Number]
         let limits: [Number]
         let enums: [String: Enumeration]
@@ -28,12 +27,10 @@ import Wire
         try JSONDecoder().decode(Table.self, from: Data(try Specification.text("messages.json").utf8))
     }
 
-    @Test func codesAndFeaturesAreThoseOfTheSpecification() throws {
+    @Test func codesAreThoseOfTheSpecification() throws {
         let table = try Self.table()
         #expect(table.errors.map { "\($0.code ?? 0) \($0.name)" } == ErrorCode.allCases.map { "\($0.rawValue) \($0)" })
         #expect(table.version == Handshake.version)
-        #expect(table.features.reduce(0) { $0 | 1 << ($1.bit ?? 0) } == ProtocolFeatures.known.rawValue)
-        #expect(ProtocolFeatures.traceContext.rawValue == 1 && ProtocolFeatures.observation.rawValue == 2)
     }
 
     @Test func enumerationsAreThoseOfTheSpecification() throws {
@@ -65,7 +62,7 @@ import Wire
             55:fetch 56:fetched 57:offsetRequest 58:offsetAnswer 59:alterTopic 60:electPrimary 61:elected 63:forward 64:prepare 65:promise 66:accept 67:accepted 68:refused 69:replicaRead 70:replicaState \
             71:replicaScan 88:liveScan 72:replicaPage 73:subscribe 74:subscribed 75:changedKeys 76:changeInterests 77:signalRequest 78:signals 79:deleteIncarnation 80:append 81:appended 82:reconfigured 83:logQuery 84:logState 85:batchQuery 86:batchCopies 87:spaceReport 89:linkReport 96:bootstrapRequest \
             97:bootstrapVote 98:gossip 99:ringRequest 100:ringState 101:rangesTransferred 102:changeRing 103:ringPlan 104:forgetMember \
-            105:done 106:diskProbe 107:diskProbed 90:distanceReport 91:distantRequest 92:distantNodes 111:diskReport 108:clockRequest 109:clockReading 110:confirmClocks \
+            105:done 106:diskProbe 107:diskProbed 90:distanceReport 91:distantRequest 92:distantNodes 111:diskReport 110:confirmClocks \
             112:rangeRequest 113:rangePage 114:treeRequest 115:tree 116:collect 117:collected \
             118:repairRequest 119:repairStatus 120:marks 121:extentsRequest 122:extents 123:topicCopiesRequest 124:queueCopiesRequest 126:timeRequest 127:timeReading 128:ping 129:pong 130:reachRequest 131:reach 132:aboutRequest 133:about \
             134:eventsRequest 135:events 136:historyRequest 137:history 138:tapRequest 139:tapped 140:countRequest \
@@ -93,7 +90,7 @@ import Wire
         #expect(
             FrameHeader.size == 32 && FrameHeader.Flags.answer.rawValue == 1
                 && FrameHeader.Flags.compressed.rawValue == 2 && FrameHeader.Flags.traced.rawValue == 4)
-        #expect(Handshake.version == 1 && RecordBatch.headerBytes == 61)
+        #expect(Handshake.clientVersion == 1 && Handshake.features == 0x1F_FD97 && RecordBatch.headerBytes == 61)
     }
 
     @Test func limitsAreThoseOfTheSpecification() throws {

@@ -11,11 +11,11 @@ import Wire
         Cell(version: version, base: base, content: .value([value]), expiryMs: nil)
     }
 
-    private func put(if condition: Condition, features: ProtocolFeatures = .known) throws -> LostChange {
+    private func put(if condition: Condition) throws -> LostChange {
         let request = WriteRequest(
             key: Key("k"), consistency: .serial, change: .put(value: [7], ttlMs: nil, condition: condition))
         return try #require(
-            LostChange(.writeRequest(request), to: NodeID(1), features: features, sentAt: ballot(1_000).time))
+            LostChange(.writeRequest(request), to: NodeID(1), sentAt: ballot(1_000).time))
     }
 
     @Test func `only an announced version proves that the write is done`() throws {
@@ -44,7 +44,6 @@ import Wire
     @Test func `a creation relies on nothing that an earlier release lacks`() throws {
         let older = cell(7, ballot(900), base: ballot(800))
         #expect(try put(if: .absent).verdict(older, announced: []) == .missing)
-        #expect(try put(if: .absent, features: .boundedWrites).verdict(older, announced: []) == .unknown)
         #expect(try put(if: .absent).verdict(nil, announced: []) == .unknown)
     }
 }

@@ -46,13 +46,4 @@ import Wire
             #expect(leads.clusterMs(ofTimeOfDayMs: timeMs.less(leadMs) - 500) == timeMs, "a date of the outage")
         }
     }
-
-    @Test(arguments: [7_200_000, -7_200_000] as [Int64])
-    func `a peer of release 0.4.0 computes a positive lead, and no other`(leadMs: Int64) {
-        let reading = TimeReading(
-            hostMs: 1, timeMs: Self.startMs + 86_400_000, decidedMs: Self.startMs, floorMs: 0, isFloorAgreed: true,
-            leads: history([(0, leadMs)]))
-        #expect(ClockReading(reading).decidedLeadMs == (leadMs > 0 ? 7_286_400 : 0))
-        #expect(TimeReading(ClockReading(reading)).leads.leadMs == max(0, leadMs))
-    }
 }

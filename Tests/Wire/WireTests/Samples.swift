@@ -125,13 +125,11 @@ enum Samples {
             .distantRequest,
             .distantNodes(DistantNodes(nodes: [NodeID(3)])),
             .diskReport(DiskReport(syncUs: 30_000, isTrailing: true)),
-            .diskProbed(DiskProbed(round: 7, syncMs: 2)), .clockRequest, .confirmClocks, .timeRequest,
+            .diskProbed(DiskProbed(round: 7, syncMs: 2)), .confirmClocks, .timeRequest,
             .timeReading(
                 TimeReading(
                     hostMs: 1, timeMs: 6, decidedMs: 5, floorMs: 3, isFloorAgreed: true,
                     leads: .init(changedMs: 5, settlesMs: 9, periods: [.init(fromMs: 5, dayMs: 7)]))),
-            .clockReading(
-                ClockReading(hostMs: 1, timeMs: 6, decidedMs: 5, decidedLeadMs: 4, floorMs: 3, isFloorAgreed: true)),
             .featureReport(
                 FeatureReport(processes: [.init(role: .agent, id: .none, name: "a", host: "h", features: 3)])),
         ]

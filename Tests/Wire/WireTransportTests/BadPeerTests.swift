@@ -72,7 +72,8 @@ import WireTransport
 
     @Test func halfAHandshakeAndSilenceEnds() async throws {
         let hello = Hello(
-            versionMin: 1, versionMax: 1, features: 0, purpose: .client, clusterName: "test", clusterID: .none,
+            versionMin: 1, versionMax: Handshake.version, features: 0, purpose: .client, clusterName: "test",
+            clusterID: .none,
             identity: settings("x").identity, nonce: Array(repeating: 1, count: 32))
         #expect(
             try await reaction(to: Array(encoded(.hello(hello)).prefix(50)), quick()).0

@@ -7,9 +7,9 @@ import WireTransport
 @Suite struct HandshakeMachineTests {
     typealias Terms = HandshakeMachine.Terms
 
-    // Both bodies carry `ProtocolFeatures.known`, here 0x1FFD97: a new feature changes the codes.
-    static let connectorMAC = "770af9fe9b49c531c6987b6b3f536c9887236151c78e3f06513d4d2c03bfb23d"
-    static let listenerMAC = "645d2b2cdea633e4550e7529a2180b29e7bdd82005911b63ae061dedde61be44"
+    // Both bodies carry the version 2 and the features 0x1FFD97: a new version changes the codes.
+    static let connectorMAC = "e10bd036b376161529e3d264c6ef603180eb38e7c40dade9724488d08632be00"
+    static let listenerMAC = "48a2917a044aea7316f826d64083ea097746449a51dd313c81ee0addb57c7c5b"
 
     func terms(_ name: String, id: UInt64, incarnation: UInt64, nonce: UInt8) -> Terms {
         Terms(
@@ -161,24 +161,63 @@ import WireTransport
 
         var left = HandshakeMachine.connecting(other, purpose: .client)
         _ = left.start()
-        let challenge = Challenge(version: 1, features: 0, clusterID: b.clusterID, identity: b.identity, nonce: b.nonce)
+        let challenge = Challenge(
+            version: 2, features: Handshake.features, clusterID: b.clusterID, identity: b.identity, nonce: b.nonce)
         guard case .refuse(let own) = left.receive(.challenge(challenge)) else { return #expect(Bool(false)) }
         #expect(own.code == .wrongCluster)
     }
 
-    @Test func aVersionOutsideTheRangeIsRefused() throws {
-        var right = HandshakeMachine.listening(b)
-        let hello = Hello(
-            versionMin: 2, versionMax: 4, features: 0, purpose: .client, clusterName: "test", clusterID: .none,
-            identity: a.identity, nonce: a.nonce)
-        guard case .refuse(let error) = right.receive(.hello(hello)) else { return #expect(Bool(false)) }
-        #expect(error.code == .wrongVersion && error.detail.contains("2 to 4") && error.detail.contains("version 1"))
+    private func reaction(to role: Role, _ purpose: ConnectionPurpose, offering versions: ClosedRange<UInt16>)
+        -> HandshakeMachine.Action
+    {
+        var node = HandshakeMachine.listening(b)
+        let identity = PeerIdentity(role: role, id: .none, name: "p", incarnation: 1, address: "")
+        return node.receive(
+            .hello(
+                Hello(
+                    versionMin: versions.lowerBound, versionMax: versions.upperBound, features: .max, purpose: purpose,
+                    clusterName: "test", clusterID: .none, identity: identity, nonce: a.nonce)))
+    }
 
-        var left = HandshakeMachine.connecting(a, purpose: .client)
+    @Test(
+        arguments: [Role.agent, .tool],
+        [(1...1, 1), (1...2, 2), (2...2, 2), (1...9, 2)] as [(ClosedRange<UInt16>, UInt16)])
+    func aClientGetsTheHighestCommonVersion(role: Role, offer: (ClosedRange<UInt16>, UInt16)) {
+        guard case .send(.challenge(let challenge)) = reaction(to: role, .client, offering: offer.0) else {
+            return #expect(Bool(false))
+        }
+        #expect(challenge.version == offer.1 && challenge.features == 0x1F_FD97)
+    }
+
+    @Test(
+        arguments: [
+            (.node, .bulk, 1), (.node, .control, 3), (.gateway, .client, 1), (.agent, .bulk, 1), (.agent, .client, 3),
+        ] as [(Role, ConnectionPurpose, UInt16)])
+    func aPartOfTheClusterNeedsTheSameVersion(role: Role, purpose: ConnectionPurpose, version: UInt16) throws {
+        guard case .refuse(let error) = reaction(to: role, purpose, offering: version...version) else {
+            return #expect(Bool(false))
+        }
+        let mismatch = try #require(VersionMismatch(in: error.detail))
+        #expect(error.code == .wrongVersion && mismatch.own == 2 && mismatch.offered == version)
+        #expect(mismatch.isOfGateway == (role == .gateway))
+        #expect(error.detail.contains("'b' runs 0.9.0") && error.detail.contains("upgrade the older hosts"))
+    }
+
+    @Test(
+        arguments: [
+            (1, 2, 0x1F_FD97, false), (1, 1, 0x1F_FD97, true), (1, 1, 0xF_FD97, false), (3, 1, 0x1F_FD97, false),
+        ] as [(UInt16, UInt16, UInt64, Bool)])
+    func theConnectorTakesOnlyWhatItOffered(chosen: UInt16, lowest: UInt16, features: UInt64, isTaken: Bool) {
+        var terms = a
+        terms.versionMin = lowest
+        var left = HandshakeMachine.connecting(terms, purpose: .client)
         _ = left.start()
-        let challenge = Challenge(version: 2, features: 0, clusterID: .none, identity: b.identity, nonce: b.nonce)
-        guard case .refuse(let own) = left.receive(.challenge(challenge)) else { return #expect(Bool(false)) }
-        #expect(own.code == .wrongVersion)
+        let challenge = Challenge(
+            version: chosen, features: features, clusterID: .none, identity: b.identity, nonce: b.nonce)
+        switch left.receive(.challenge(challenge)) {
+        case .refuse(let error): #expect(!isTaken && error.code == .wrongVersion)
+        case let action: #expect(isTaken && reply(action)?.type == .proof)
+        }
     }
 
     @Test func messagesOutOfTurnAreRefused() throws {

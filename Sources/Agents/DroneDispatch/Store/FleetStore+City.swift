@@ -166,12 +166,6 @@ extension FleetStore {
             var document = StoredCity(city, parts: try await storeAreas(city.publishedAreas, reusing: present))
             if let present, !isPublishing { document.highestGroundM = present.document.highestGroundM }
             guard document != present?.document else { return (city, document, document) }
-            if !document.hasReleasedForm, present?.document.hasReleasedForm ?? true { try await require(.airspace) }
-            if isPublishing, document.highestGroundM != nil,
-                city.areas.contains(where: { $0.band.lower?.reference ?? .ground != .ground })
-            {
-                try await require(.groundElevation)
-            }
             let bytes = StoredJSON.encode(document)
             guard bytes.count <= WireLimits.valueBytesMax else {
                 let problem = "its zones, charge points and closures take \(bytes.count >> 10) KiB, at most 1,024"
@@ -186,9 +180,6 @@ extension FleetStore {
         }
         let (city, document, previous) = outcome
         guard written != nil else { return city }
-        if !document.isReadByRelease, previous?.isReadByRelease == true {
-            logger.warning("processes of release 0.1.0 cannot read this airspace; upgrade any that still run")
-        }
         if document.parts != previous?.parts { try? await deleteOldAreas(except: [document.parts, previous?.parts]) }
         await refreshCity()
         return city

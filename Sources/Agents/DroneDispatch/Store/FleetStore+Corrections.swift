@@ -39,7 +39,6 @@ extension FleetStore {
     private func redirect(_ id: String, _ change: (Delivery) throws -> Delivery) async throws(FleetStoreError)
         -> Versioned<Delivery>
     {
-        try await require(.corrections)
         let key = FleetNames.delivery(id).description
         for _ in 0..<Self.redirectAttemptsMax {
             guard let start = try await delivery(id) else { throw .notFound(key) }

@@ -52,7 +52,6 @@ extension FleetStore {
             throw .invalid(problems + [FieldError(field: "Idempotency-Key", detail: problem)])
         }
         let order = OrderRecord(id: makeDeliveryID(), content: OrderContent(demand, terms))
-        if problems.isEmpty, terms != DeliveryTerms() { try await require(.orderTerms) }
         let claim = idempotencyKey.map(FleetNames.idempotency)
         // A valid order is most likely new, so its first attempt reads nothing.
         let absent = problems.isEmpty ? [FleetNames.delivery(order.id), claim].compactMap(\.self) : []
@@ -79,7 +78,6 @@ extension FleetStore {
         let entrance = OrderEntrance(city: try await recentZones(), rules: rules, nowMs: nowMs())
         let problems = entrance.problems(of: DeliveryDemand(delivery), terms: delivery.terms)
         guard problems.isEmpty else { throw .invalid(problems) }
-        if delivery.terms != DeliveryTerms() { try await require(.orderTerms) }
         return try await insert(assumingAbsent: [delivery.key]) { _ in delivery }
     }
 

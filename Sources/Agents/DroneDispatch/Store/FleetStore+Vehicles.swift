@@ -24,7 +24,6 @@ extension FleetStore {
     /// - Throws: `notAVehicle` when the simulator flies a drone of this name; `onMission` when its class or what it
     ///   carries would change while it has a mission.
     package func putVehicle(_ drone: Drone) async throws(FleetStoreError) -> (vehicle: Versioned<Drone>, isNew: Bool) {
-        if drone.rates != nil { try await require(.verticalRates) }
         let watch = try await watch()
         var vehicle = watch.registering(drone, over: nil, nowMs: nowMs())
         if try await isStopped() { vehicle = vehicle.obeying(.ground, nowMs: nowMs()) }

@@ -29,7 +29,6 @@ extension FleetStore {
     /// Sets the wind until it is set again.
     @discardableResult
     package func setWind(speedMps: Double, fromDegrees: Double) async throws(FleetStoreError) -> WindDocument {
-        try await require(.wind)
         try await put(FleetNames.wind, WindDocument(speed: speedMps, from: fromDegrees, at: Moment(nowMs())))
         return try await wind()
     }

@@ -127,14 +127,12 @@ package final class FleetStore<Cluster: ApplicationCluster>: Sendable {
 
     // MARK: Starting and following
 
-    /// Waits for the city, the fleet's topics and transactions, and returns the city. Every agent starts with it, so that during an
-    /// upgrade it takes no lease from an older agent that can still work.
+    /// Waits for the city and the fleet's topics, and returns the city.
     func waitUntilReady(pausesMs: ClosedRange<UInt64>, onFailure: () -> Void) async throws -> City {
         try await untilReachable(pausesMs: pausesMs, logger, onFailure: onFailure) {
             await airspaceProblem(reportsOnly: true)
             let city = try await zones()
             try await cluster.ensureFleetTopics()
-            try await cluster.requireTransactions()
             return city
         }
     }

@@ -92,8 +92,6 @@ package final class Detector: Service, Sendable {
         let settings = store.settings
         try await untilReachable(pausesMs: settings.pausesMs, logger) { () throws(ClientError) in
             try await store.makeTopics()
-            // During an upgrade the older detectors keep their partitions until this one can store alerts.
-            try await client.requireTransactions()
             guard let thresholds = configuration.initialThresholds else { return }
             let answer = try await store.setThresholds(thresholds, if: .absent)
             if answer.applied { logger.notice("the initial thresholds are in force") }

@@ -30,8 +30,6 @@ struct DeviceTable: Sendable {
     private let zone: CivilZone
     private var states: [String: DeviceState]
     private var announced = AnnouncedSensors()
-    /// Whether announced sensors make devices. Their announcements are recorded either way.
-    var listsAnnounced = true
     private var changed: Set<String> = []
     private var completed: [(device: String, reading: Reading)] = []
 
@@ -44,7 +42,7 @@ struct DeviceTable: Sendable {
     /// Adds a message, and returns whether it is a meter's.
     mutating func add(_ message: BrokerMessage, mappings: [String: FieldMapping]? = nil) throws(PayloadError) -> Bool {
         var decoded = try MeterMessage.decode(topic: message.topic, payload: message.payload) { mappings?[$0] }
-        if decoded.isEmpty { decoded = try announced.messages(in: message).filter { _ in listsAnnounced } }
+        if decoded.isEmpty { decoded = try announced.messages(in: message) }
         for part in decoded {
             let joined = states[part.device, default: DeviceState(part.format)]
                 .add(part, receivedMs: message.receivedMs, isRetained: message.isRetained, zone: zone)

@@ -101,8 +101,6 @@ final class MQTTSubscriber<Cluster: ApplicationCluster>: Service {
         while true {
             // Another agent may have had the session since the last connection.
             var table = DeviceTable(states: try await patiently { try await store.states() }, zone: zone)
-            table.listsAnnounced = false
-            var askedMs: Int64?
             do {
                 let connection = try await BrokerConnection(configuration, library: library)
                 report(problem: nil)
@@ -114,12 +112,6 @@ final class MQTTSubscriber<Cluster: ApplicationCluster>: Service {
                         assignments = try await patiently { [assignments] in
                             try await store.assignments(known: assignments)
                         }
-                    }
-                    if !table.listsAnnounced, let nowMs = messages.last?.receivedMs,
-                        askedMs.map({ abs(nowMs - $0) >= 10_000 }) ?? true
-                    {
-                        askedMs = nowMs
-                        table.listsAnnounced = (try? await store.cluster.require(.announcedDevices)) != nil
                     }
                     for message in messages { add(message, mappings: assignments?.0.mappings, to: &table) }
                     try await commit(&table, &assignments)

@@ -23,15 +23,15 @@ protocol BuildingDocument: Sendable {
 
     /// The latest format that this release reads.
     static var formatVersion: Int { get }
-    /// What earlier releases lack to read this document; nil if they read it, and it is stored as version 1.
-    var laterFormat: StoredFormat? { get }
+    /// Whether version 1 cannot express this document.
+    var needsLatestFormat: Bool { get }
     /// If the request changes only a part of the stored document, the function that applies it.
     var amendment: (@Sendable (Self) throws -> Self)? { get }
 }
 
 extension BuildingDocument {
     static var formatVersion: Int { 1 }
-    var laterFormat: StoredFormat? { nil }
+    var needsLatestFormat: Bool { false }
     var amendment: (@Sendable (Self) throws -> Self)? { nil }
 
     static var versionMember: Schema.Member {
@@ -51,7 +51,7 @@ extension BuildingDocument {
     func encoded(forStorage: Bool = false) -> [UInt8] {
         var writer = JSONWriter()
         writer.object {
-            if forStorage { $0.member("version", laterFormat == nil ? 1 : Self.formatVersion) }
+            if forStorage { $0.member("version", needsLatestFormat ? Self.formatVersion : 1) }
             writeMembers(to: &$0)
         }
         return writer.bytes
@@ -83,7 +83,6 @@ extension EnergyStore {
     func store<Document: BuildingDocument>(_ document: Document, if condition: Condition) async throws(ClientError)
         -> WriteAnswer
     {
-        if let format = document.laterFormat { try await cluster.require(format) }
         let value = document.encoded(forStorage: true)
         return try await documents.replace(
             Document.key, with: value, formatVersion: Document.formatVersion, if: condition)

@@ -56,7 +56,6 @@ extension EnergyStore {
     func correct(floor: Int, _ change: (inout CorrectionLog, inout FloorDocument) -> Void) async throws(ClientError)
         -> (log: CorrectionLog, floor: FloorDocument)?
     {
-        try await cluster.require(.corrections)
         let (logKey, floorKey) = (CorrectionLog.key(floor: floor), EnergyKeys.floor(floor))
         return try await strictDocuments.transact {
             attempt throws(ClientError) -> (log: CorrectionLog, floor: FloorDocument)? in

@@ -45,7 +45,6 @@ struct DeviceStore<Cluster: ApplicationCluster>: Sendable {
     /// Assigns a device to a floor, or with nil ends its assignment. It applies to every reading that is completed afterwards.
     /// - Throws: ``DeviceAssignments/Refusal``, ``DocumentError`` or the client's error.
     func assign(_ device: String, to floor: Int?, mapping: FieldMapping? = nil) async throws {
-        if mapping?.paths.isEmpty == false { try await cluster.require(.fieldMappings) }
         let key = EnergyKeys.deviceAssignments
         let failure = try await store.change { change throws(ClientError) -> (any Error)? in
             let stored = try await change.value(at: key)

@@ -94,7 +94,6 @@ extension EnergyStore {
     /// one another are one. One that a silence covers now is stored and not published; being raised again does not change
     /// that.
     package func raise(_ reported: AlertDocument) async throws(ClientError) -> RaisedAlerts {
-        if reported.type == AlertType.waste.rawValue { try await cluster.require(.wasteAlerts) }
         var alert = reported
         let nowMs = EnergyTime.nowMs()
         alert.isSilenced = try await silences().contains { $0.silence.covers(reported, at: nowMs) }

@@ -62,7 +62,6 @@ extension EnergyStore {
     /// Takes a floor whose meter is gone out of the list, with all that is known of it; its alerts stay, and those that last end. False
     /// when there is no such floor. It comes back with its next reading. Throws `overloaded`, and removes nothing, while agents are far behind or stopped.
     package func removeFloor(_ floor: Int) async throws(ClientError) -> Bool {
-        try await cluster.requireTransactions()
         // Also for a floor that is not listed yet: its first readings may be on their way.
         try await waitForAgents()
         guard try await documents.value(at: EnergyKeys.floor(floor)) != nil else { return false }

@@ -24,7 +24,6 @@ extension EnergyStore {
     /// Puts a silence, validated before (``SilenceDocument/request(_:nowMs:)``), in force for every alert that is
     /// raised after this has returned. Throws ``ClientError/overloaded(_:)`` while as many are in force as may be.
     package func addSilence(_ silence: Silence) async throws(ClientError) -> SilenceDocument {
-        if silence.type == AlertType.waste.rawValue { try await cluster.require(.wasteAlerts) }
         var generator = SystemRandomNumberGenerator()
         let id = SilenceDocument.makeID(nowMs: EnergyTime.nowMs(), using: &generator)
         let document = SilenceDocument(id: id, silence: silence)

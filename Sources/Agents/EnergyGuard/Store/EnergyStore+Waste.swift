@@ -4,12 +4,6 @@ import Logging
 import StormoClient
 import Wire
 
-extension StoredFormat {
-    static let wasteAlerts = StoredFormat(
-        "alerts and silences of the type waste", feature: .fourthRelease, roles: [.gateway],
-        agents: ["detector", "notifier"])
-}
-
 extension EnergyStore {
     typealias FloorWaste = (floor: Int, waste: Waste)
 
@@ -57,17 +51,10 @@ extension EnergyStore {
         }
     }
 
-    /// Completes a detector's alerts about waste. They are left out while an earlier release runs, which cannot read them.
+    /// Completes a detector's alerts about waste.
     func pricingWaste(in alerts: [AlertDocument]) async throws(ClientError) -> [AlertDocument] {
         let found = alerts.compactMap { alert in alert.unpricedWaste.map { (floor: alert.piano, waste: $0) } }
         guard !found.isEmpty else { return alerts }
-        do {
-            try await cluster.require(.wasteAlerts)
-        } catch {
-            guard case .refused(.upgradeRequired, _) = error else { throw error }
-            logger.warning("an alert about waste is left out", metadata: ["error": "\(error)"])
-            return alerts.filter { $0.unpricedWaste == nil }
-        }
         var documents = try await priced(found)[...]
         return alerts.map { alert in
             var alert = alert

@@ -50,7 +50,6 @@ package final class EnergyStore: Sendable {
     )
         async throws(ClientError)
     {
-        if !readings.allSatisfy(\.isComplete) { try await cluster.require(.partialReadings) }
         var records: [Record] = []
         records.reserveCapacity(readings.count)
         // When they were received: a meter's own clock may be wrong.
@@ -209,7 +208,6 @@ package final class EnergyStore: Sendable {
         guard let value = try? JSONDocument.encode(ThresholdsDocument(thresholds)) else {
             throw .refused(.invalid, "thresholds with a number that is not finite")
         }
-        if ThresholdsDocument(thresholds).hasAddedLimits { try await cluster.require(.addedLimits) }
         return try await documents.replace(
             EnergyKeys.thresholds, with: value, formatVersion: ThresholdsDocument.version, if: condition)
     }

@@ -25,8 +25,8 @@ struct TariffDocument: BuildingDocument, Equatable {
 
     var periods: [Tariff] { earlier + [tariff].compactMap(\.self) }
 
-    var laterFormat: StoredFormat? {
-        periods.contains { $0.fromDay ?? $0.toDay != nil || $0.isDynamic || !$0.taxes.isEmpty } ? .datedTariffs : nil
+    var needsLatestFormat: Bool {
+        periods.contains { $0.fromDay ?? $0.toDay != nil || $0.isDynamic || !$0.taxes.isEmpty }
     }
 
     /// Dated tariffs join the stored ones, and replace only those with the same first day. A client that changes the date and the

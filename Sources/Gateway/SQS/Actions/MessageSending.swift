@@ -2,12 +2,6 @@ import HTTPTypes
 import StormoClient
 import Wire
 
-extension StoredFormat {
-    /// An earlier gateway would deliver such a message without any of its attributes.
-    fileprivate static let internationalAttributes = StoredFormat(
-        "SQS attributes whose names have letters beyond ASCII", feature: .fifthRelease, roles: [.gateway])
-}
-
 /// `SendMessage` and `SendMessageBatch`.
 struct MessageSending: Sendable {
     private let request: SQSRequest
@@ -32,9 +26,6 @@ struct MessageSending: Sendable {
         try request.requireWrite(toTopic: topic)
         let entries = try parse(settings)
         let messages = entries.compactMap { try? $0.get() }
-        if messages.contains(where: \.hasInternationalNames) {
-            try await request.client.require(.internationalAttributes)
-        }
         if settings.isFIFO {
             // The other messages would overtake an invalid one that is sent again.
             for entry in entries { _ = try entry.get() }

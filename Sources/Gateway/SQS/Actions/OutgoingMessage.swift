@@ -14,8 +14,6 @@ struct OutgoingMessage: Sendable {
     let delaySeconds: Int
     /// Its size as SQS counts it.
     let byteCount: Int
-    /// Whether an attribute's name has letters beyond ASCII.
-    let hasInternationalNames: Bool
     private(set) var order: Order?
     /// The digests for the response.
     private(set) var digests: SQSOutput.Members
@@ -30,7 +28,6 @@ struct OutgoingMessage: Sendable {
         }
         let attributes = try MessageAttributes(input.map("MessageAttributes", element: "MessageAttribute"))
         self.id = id
-        hasInternationalNames = attributes.all.contains { $0.name.utf8.contains { $0 >= 0x80 } }
         delaySeconds = try input.integer("DelaySeconds", in: SQSLimits.delaySeconds) ?? settings.delaySeconds
         byteCount = body.utf8.count + attributes.byteCount
         record = Record(key: nil, value: Array(body.utf8), timestampMs: nowMs)

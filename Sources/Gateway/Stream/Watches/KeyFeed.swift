@@ -65,7 +65,7 @@ final class KeyFeed: Sendable {
         var keptAliveMs = SystemClock.monotonicMs
         var failed: Set<NodeID> = []
         while true {
-            let nodes = await client.keySetNodes() ?? []
+            let nodes = await client.keySetNodes()
             if failed.isSuperset(of: nodes) { failed = [] }
             var error = ClientError.unreachable("no node that can watch a set of keys is connected")
             if let node = nodes.first(where: { !failed.contains($0) }) {

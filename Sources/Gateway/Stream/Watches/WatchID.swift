@@ -3,8 +3,7 @@ import Wire
 
 /// The id of a watch's event: `TAG:POSITION[+VERSION][+STATE][~MARK]`, or `0` before the first one. Any gateway goes on with it.
 ///
-/// The id of a single key has a `STATE`, and a position before the first key of a scan. A gateway that does not know `STATE` therefore
-/// sends the key's present state again, and misses nothing.
+/// The id of a single key has a `STATE`, and a position before the first key of a scan.
 struct WatchID: Sendable {
     /// What the client of a single key's stream knows of that key.
     enum Presence: Substring, Sendable {

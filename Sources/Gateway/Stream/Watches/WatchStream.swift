@@ -100,9 +100,8 @@ package struct WatchStream: Sendable {
 
     private func response(to call: Call, _ view: WatchView, slot: ClientSlots.Slot) async throws -> Response {
         var start = start(after: call.lastEventID, tag: view.shape.tag)
-        // The position of an older gateway's id is that of a prefix's watch, so such a stream stays one.
-        if let key = singleKey, start.id.position == nil || start.id.presence != nil, await client.keySetNodes() != nil
-        {
+        // The position of an id from before 0.8.0 is that of a prefix's watch, so such a stream stays one.
+        if let key = singleKey, start.id.position == nil || start.id.presence != nil {
             // A position of a node outside the ring may be of another cluster, whose later keys a restored one has never had.
             if let node = start.id.position?.node, let ring = client.cluster?.ring, ring.member(node) == nil {
                 start = Start(isReset: true)

@@ -38,9 +38,7 @@ struct DiskComparison {
         if !hasSynced, !context.needsSync, context.store.readOnlyReason == nil { context.writeProbeEntry() }
         if isTrailing { endIfRecovered(medianUs: medianUs, &context) } else { beginIfSlower(&context) }
         let report = DiskReport(syncUs: UInt32(clamping: medianUs), isTrailing: isTrailing)
-        for node in context.peers.connected where context.peers.has(.sixthRelease, at: node) {
-            context.send(.diskReport(report), to: node)
-        }
+        for node in context.peers.others { context.send(.diskReport(report), to: node) }
     }
 
     private mutating func beginIfSlower(_ context: inout NodeContext) {
@@ -71,11 +69,9 @@ struct DiskComparison {
         context.note(.info, "\(context.identity.name) no longer trails")
     }
 
-    /// Whether peers with much quicker disks form a quorum for every key. An older primary would hand partitions back to this node.
+    /// Whether peers with much quicker disks form a quorum for every key.
     private func areQuicker(than ownUs: UInt64, reportedSinceMs: UInt64 = 0, _ context: NodeContext) -> Bool {
-        guard ownUs >= limits.trailingMarginUs, !context.peers.includesNode(lacking: .sixthRelease) else {
-            return false
-        }
+        guard ownUs >= limits.trailingMarginUs else { return false }
         let quickUsMax = min(ownUs / limits.ratio, ownUs - limits.trailingMarginUs)
         return Mutation.trailsWithoutComparing.isOn
             || reports.formQuorum(context) { report, atMs in atMs >= reportedSinceMs && report.syncUs <= quickUsMax }

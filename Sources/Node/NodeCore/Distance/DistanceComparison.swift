@@ -27,8 +27,8 @@ struct DistanceComparison {
         let quorumMs = measureQuorum(context)
         review(quorumMs: quorumMs, &context)
         let report = DistanceReport(quorumMs: UInt32(clamping: quorumMs ?? .max), isDistant: distantUntilMs != nil)
-        for peer in report.isDistant == wasDistant ? [node] : context.peers.connected
-        where context.peers.has(.seventhRelease, at: peer) && context.peers.isConnected(peer) {
+        for peer in report.isDistant == wasDistant ? [node] : context.peers.others
+        where context.peers.isConnected(peer) {
             context.send(.distanceReport(report), to: peer)
         }
     }
@@ -61,16 +61,14 @@ struct DistanceComparison {
     /// because each change moves partitions.
     private mutating func review(quorumMs: UInt64?, _ context: inout NodeContext) {
         let name = context.identity.name
-        // An older primary would hand partitions back to this node.
-        let isUnderstood = !context.peers.includesNode(lacking: .seventhRelease)
-        if let quorumMs, isUnderstood, areNearer(than: distantUntilMs == nil ? quorumMs : 2 * quorumMs, context) {
+        if let quorumMs, areNearer(than: distantUntilMs == nil ? quorumMs : 2 * quorumMs, context) {
             let keptMs = Mutation.distantNodeReturnsAtOnce.isOn ? 0 : context.limits.distance.returnMs
             guard exchange(&distantUntilMs, with: context.nowMs + keptMs) == nil else { return }
             context.note(
                 .info,
                 "\(name) trails: it needs \(quorumMs) ms to reach a quorum, many times as long as the other nodes. They coordinate its keys and lead its partitions"
             )
-        } else if let untilMs = distantUntilMs, context.nowMs >= untilMs || !isUnderstood {
+        } else if let untilMs = distantUntilMs, context.nowMs >= untilMs {
             distantUntilMs = nil
             context.note(.info, "\(name) is no longer far from the other nodes")
         }

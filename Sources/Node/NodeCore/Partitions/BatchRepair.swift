@@ -77,20 +77,12 @@ extension PartitionReplicas {
         let query = BatchQuery(
             partition: partition.id, offset: range.lowerBound, end: range.upperBound,
             wantsVerification: repair.isStalled(nowMs: context.nowMs))
-        for node in context.peers.connected where context.peers.has(.batchRepair, at: node) {
-            context.send(.batchQuery(query), to: node)
-        }
+        for node in context.peers.others { context.send(.batchQuery(query), to: node) }
     }
 
     /// Only a follower can replace its log. A damaged batch that is not committed stops all publishes, so any successor is better.
     private mutating func resignIfStalled(_ partition: Partition, _ repair: LogRepair, _ context: inout NodeContext) {
         guard let primary = partition.primary, repair.isStalled(nowMs: context.nowMs) else { return }
-        // No older follower will send a copy, and a backup or the scrubber may be the only reader of the batch.
-        if !partition.isDamaged, !primary.followers.isEmpty,
-            primary.followers.allSatisfy({ context.peers.lacks(.batchRepair, at: $0.node) })
-        {
-            _ = noticeLogDamage(partition, .corrupt("no other replica can send single batches"), &context)
-        }
         let ready = readySuccessors(of: primary, context)
         let stopsPublishes = repair.damagedEnd > primary.highWatermark
         guard let successor = ready.first(where: repair.verifiedPeers.contains) ?? (stopsPublishes ? ready.first : nil)

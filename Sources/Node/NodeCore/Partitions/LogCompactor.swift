@@ -191,13 +191,9 @@ extension PartitionReplicas {
         if isOver || pass.next >= end { finish(pass, partition, log, end, &context) }
     }
 
-    /// The append time before which emptied batches become gaps. A replica of an earlier release could not follow a log with gaps,
-    /// and the batches of a recent restore are older than their producer.
+    /// The append time before which emptied batches become gaps. The batches of a recent restore are older than their producer.
     private func joinedBeforeMs(in partition: Partition, _ context: NodeContext) -> UInt64 {
-        let peers = context.peers
-        guard !partition.keepsMarkers,
-            context.ring?.members.allSatisfy({ $0.id == peers.own || peers.has(.sixthRelease, at: $0.id) }) == true
-        else { return 0 }
+        guard !partition.keepsMarkers else { return 0 }
         return context.recordAges.cutoffMs(ageMs: limits.emptiedBatchAgeMs, atMs: context.wallMs)
     }
 

@@ -36,7 +36,6 @@ extension PartitionReplicas {
     ) {
         let reachable = configuration.inSync.filter { member in
             member.node != context.identity.id && context.reaches(context.identity.id, member.node)
-                && !context.peers.isOlder(member.node)
                 && (context.peers.isConnected(member.node) || context.peers.state(of: member.node) == .alive)
         }
         guard !partition.isLogConfirmed, configuration.epoch > 0, !reachable.isEmpty,

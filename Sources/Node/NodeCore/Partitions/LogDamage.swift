@@ -12,7 +12,8 @@ extension PartitionReplicas {
         switch error {
         case .corruptBatches(let detail, let offsets):
             recordDamage(partition.id, offsets, detail, &context)
-            if followersRepairBatches(partition, context) { return true }
+            // A primary asks its followers for single batches.
+            if partition.primary?.followers.isEmpty == false { return true }
         case .corrupt: break
         // An I/O error says nothing about what is stored, and the next read may succeed.
         case .io, .full: guard Mutation.failedReadIsDamage.isOn else { return false }
@@ -32,19 +33,10 @@ extension PartitionReplicas {
         return true
     }
 
-    /// Whether a follower can be asked for single batches, and no connected one runs a version that cannot.
-    private func followersRepairBatches(_ partition: Partition, _ context: NodeContext) -> Bool {
-        let followers = partition.primary?.followers.map(\.node) ?? []
-        let older = followers.filter { !context.peers.has(.batchRepair, at: $0) }
-        return older.count < followers.count && !older.contains(where: context.peers.isConnected)
-    }
-
-    /// Whether a follower gives up its log for that of its primary. A primary that can verify its log must have done so, because
+    /// Whether a follower gives up its log for that of its primary. The primary must have verified its log, because
     /// this log may hold the last intact copy of one of its batches.
     func mayReplaceDamagedLog(_ partition: Partition, byThatOf primary: NodeID, _ context: NodeContext) -> Bool {
-        guard let repair = partition.repair, repair.hasDamage, context.peers.has(.batchRepair, at: primary) else {
-            return partition.isDamaged
-        }
+        guard let repair = partition.repair, repair.hasDamage else { return partition.isDamaged }
         return repair.verifiedPeers.contains(primary) || Mutation.replacedByUnverifiedLog.isOn
     }
 

@@ -39,9 +39,7 @@ struct ProducerAgeing {
         remaining = partitions.all.map(\.id).filter { !context.store.producers(of: $0).isEmpty }
         let sizes = remaining.map { context.store.producers(of: $0).bytes }
         bytes = sizes.reduce(0, +)
-        // A primary of an earlier release would not report the evictions that it was shipped.
-        let mayEvict = !context.peers.includesNode(lacking: .sixthRelease)
-        tableBytesMax = mayEvict ? Self.fairShare(of: context.limits.memory.producerBytesMax, among: sizes) : .max
+        tableBytesMax = Self.fairShare(of: context.limits.memory.producerBytesMax, among: sizes)
     }
 
     /// The bound on each size under which their sum fits. A busy partition thus cannot displace the producers of a quiet one.

@@ -3,37 +3,34 @@ import Wire
 /// A partition without publishes rests, so that idle topics cost almost nothing. Resting only delays the detection of failures that
 /// the membership does not see, until the next publish or heartbeat. No acknowledgement depends on it.
 ///
-/// Nothing on the wire announces it. The primary stops its heartbeats after `restAfterMs` of equal ones, and the follower expects
-/// that after half of that time. Since the fourth release a follower expects it after the first one, so that a primary with many
-/// partitions need not repeat any.
+/// Nothing on the wire announces it. The primary stops its heartbeats after `restAfterMs` of equal ones, or after the first one
+/// if it has many partitions. A follower therefore expects it after the first one.
 extension PartitionReplicas {
-    /// Whether a primary may suspend its heartbeats to a follower. One of an older version would take the silence for a failure.
+    /// Whether a primary may suspend its heartbeats to a follower.
     func mayRest(_ follower: FollowerProgress, of partition: Partition, _ primary: Primary, _ context: NodeContext)
         -> Bool
     {
         guard let log = partition.log, follower.acknowledged == log.end, primary.highWatermark == log.end,
             follower.announced.highWatermark == log.end, follower.announced.firstOffset == log.facts.firstOffset,
             !follower.isProbing,
-            context.nowMs - follower.announced.sinceMs >= limits.restAfterMs || restsAtOnce(follower.node, context)
+            context.nowMs - follower.announced.sinceMs >= limits.restAfterMs || restsAtOnce(context)
         else { return false }
-        return context.peers.isAvailable(follower.node) && !context.peers.isOlder(follower.node)
+        return context.peers.isAvailable(follower.node)
             && primary.configuration.inSync.contains(LogMember(node: follower.node, logID: follower.logID))
                 != isSpared(follower.node, by: primary, context)
     }
 
     /// A read-only primary needs the repeated heartbeats to find a successor that has room.
-    private func restsAtOnce(_ node: NodeID, _ context: NodeContext) -> Bool {
-        hasManyPartitions && context.peers.has(.fourthRelease, at: node) && context.store.readOnlyReason == nil
+    private func restsAtOnce(_ context: NodeContext) -> Bool {
+        hasManyPartitions && context.store.readOnlyReason == nil
     }
 
     /// Whether the silence of a follower's primary is expected.
     func expectsSilence(_ follower: Follower, _ context: NodeContext) -> Bool {
-        guard let leader = follower.leader, let sinceMs = follower.idleSinceMs, !follower.suspectsElection else {
+        guard let leader = follower.leader, follower.idleSinceMs != nil, !follower.suspectsElection else {
             return false
         }
-        let hasSettled =
-            follower.leaderHeardMs - sinceMs >= limits.restAfterMs / 2 || context.peers.has(.fourthRelease, at: leader)
-        return hasSettled && context.peers.isAvailable(leader) && !needsLinkReview(follower, context)
+        return context.peers.isAvailable(leader) && !needsLinkReview(follower, context)
             && context.nowMs < follower.leaderHeardMs + 2 * limits.restHeartbeatMs + context.limits.operationTimeoutMs
     }
 
@@ -76,7 +73,7 @@ extension NodeInput {
         switch self {
         case .tick, .recordAges, .roundTrip, .durable, .loaded, .channelClosed, .requests, .answer, .answers: .none
         case .request(_, _, _, let message): message.disturbed
-        case .peerUp, .peerFeatures, .peerDown, .peerStopped, .member, .seeds, .forgotten, .unreached, .leaving: .all
+        case .peerUp, .peerDown, .peerStopped, .member, .seeds, .forgotten, .unreached, .leaving: .all
         }
     }
 }

@@ -20,8 +20,6 @@ struct RegisterReplica {
     var rebuild = RangeTransfer()
     private var coordination: CoordinationAllowance
     private var transactions: TransactionAllowance
-    /// The older nodes whose copy was refused under this ring. They retry until they are upgraded, and are logged once.
-    private var refusedCopiers: [NodeID] = []
 
     /// The replica over what the store has found on disk.
     init(_ context: inout NodeContext) {
@@ -39,9 +37,6 @@ struct RegisterReplica {
     ) {
         let step = { ParkedStep.request(channel, peer: peer, header, message) }
         guard let (reply, sequence) = reply(to: message, of: peer, orPark: step, &context) else { return }
-        if context.peers.lacks(.transactions, at: peer), reply.carriesIntent {
-            return context.refuse(channel, header.requestID, .notReady, "a transaction holds a key: upgrade this node")
-        }
         context.answerAsReplica(reply, needing: sequence, to: channel, header.requestID)
     }
 
@@ -113,13 +108,13 @@ struct RegisterReplica {
                 )
             case .rangeRequest(let request):
                 if let refusal = refusalIfRecovering(nil, &context) { return (refusal, nil) }
-                return try page(for: request, of: peer, &context)
+                return try page(for: request, &context)
             default:
                 guard let scan = message.scan(context.limits) else {
                     return (.error(ErrorMessage(code: .invalid, detail: "a \(message.type) is not for a replica")), nil)
                 }
                 if let refusal = refusalIfRecovering(nil, &context) { return (refusal, nil) }
-                return try page(for: scan.query, keysOnly: scan.keysOnly, of: peer, &context)
+                return try page(for: scan.query, keysOnly: scan.keysOnly, &context)
             }
         } catch {
             context.counters[.storeErrors] += 1
@@ -145,16 +140,15 @@ struct RegisterReplica {
         return persist(decision, prepare.key, from: state, &context)
     }
 
-    private func page(for query: RegisterQuery, keysOnly: Bool, of peer: NodeID, _ context: inout NodeContext)
+    private func page(for query: RegisterQuery, keysOnly: Bool, _ context: inout NodeContext)
         throws(StoreError) -> (Message, JournalSequence?)
     {
         let page = try context.store.registers(query)
-        let judgesExpiry = !context.peers.isOlder(peer)
         // The own coordinator takes the latest stamp for the time of this page.
         _ = context.stamp()
         let items = page.items.compactMap { item -> ReplicaPage.Item? in
             guard var accepted = item.state.accepted else { return nil }
-            if judgesExpiry { accepted.cell = listedCell(accepted, promised: item.state.promised, context) }
+            accepted.cell = listedCell(accepted, promised: item.state.promised, context)
             if keysOnly, accepted.cell.content != .tombstone { accepted.cell.content = .value([]) }
             return ReplicaPage.Item(key: item.key, accepted: accepted)
         }
@@ -165,26 +159,14 @@ struct RegisterReplica {
 
     /// A page cannot list the unstored promises of absent keys. A new owner covers them by the time of the response instead, which
     /// therefore has to be later than all of them.
-    private mutating func page(for request: RangeRequest, of peer: NodeID, _ context: inout NodeContext)
+    private mutating func page(for request: RangeRequest, _ context: inout NodeContext)
         throws(StoreError) -> (Message, JournalSequence?)
     {
         if context.ring?.next != nil, context.stamp() < context.promises.floor.time {
             return (recovering(&context), nil)
         }
-        if context.ring?.next != nil, transfer.beganWithUnstoredPromises, context.needsUpgradeToCopy(peer) {
-            let detail = "\(context.name(of: peer)) cannot copy the promises of this ring: upgrade it"
-            if !refusedCopiers.contains(peer) {
-                refusedCopiers.append(peer)
-                context.note(.warning, detail)
-            }
-            return (.error(ErrorMessage(code: .notReady, detail: detail)), nil)
-        }
         let page = try context.store.registers(RegisterQuery(request))
-        let isOlder = context.peers.lacks(.sixthRelease, at: peer)
-        let items = page.items.map { item in
-            let unstored = isOlder ? context.promises.promised(for: item.key) : .zero
-            return RangePage.Item(key: item.key, state: promiseFloor.applied(to: item.state).promising(unstored))
-        }
+        let items = page.items.map { RangePage.Item(key: $0.key, state: promiseFloor.applied(to: $0.state)) }
         return (.rangePage(RangePage(items: items, hasMore: page.hasMore)), context.gate.needed(for: page))
     }
 
@@ -304,7 +286,6 @@ extension RegisterReplica {
 
     /// Another ring is in force: this node may own other keys.
     mutating func ringChanged(_ context: inout NodeContext) {
-        refusedCopiers = []
         beginTransfer(&context)
     }
 

@@ -70,10 +70,7 @@ final class ScanProgress {
             }
             return 4 * dead >= 3 * page.items.count
         }
-        let peers = context.peers
-        omitsDead =
-            isMostlyDead
-            && members.allSatisfy { $0 == peers.own || peers.isAvailable($0) && peers.has(.sixthRelease, at: $0) }
+        omitsDead = isMostlyDead && members.allSatisfy(context.peers.isAvailable)
         if omitsDead { share = nil }
         return omitsDead
     }

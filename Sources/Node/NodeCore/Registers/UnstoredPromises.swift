@@ -31,9 +31,6 @@ package struct UnstoredPromises {
         if !Mutation.lostPromisesUncovered.isOn { raiseFloor(to: BallotCeiling(recovered: ceiling).floor) }
     }
 
-    /// Whether the table or the floor holds a promise that no stored register shows.
-    var isUsed: Bool { openedAt != nil || floor != .zero }
-
     /// The key's promise in the table; zero for none.
     @inline(__always)
     func listed(for key: Key) -> Ballot { newer[key] ?? older[key] ?? .zero }
@@ -104,18 +101,10 @@ package struct UnstoredPromises {
 }
 
 extension NodeContext {
-    /// Whether a node must be upgraded before it copies ranges. An older node raises no floor, and no page lists the promise of an absent
-    /// key. With up to three replicas that is harmless: if two of them hold rival cells, every majority lists the key.
-    func needsUpgradeToCopy(_ node: NodeID) -> Bool {
-        promises.isUsed && (ring?.replicas ?? 0) > 3 && peers.lacks(.sixthRelease, at: node)
-            && !Mutation.olderNodeCopiesWithoutFloor.isOn
-    }
-
     /// Gives a promise from memory, and returns the entry that the reply must wait for. Returns nil if it has to be stored.
     mutating func promiseFromMemory(_ ballot: Ballot, for key: Key, over stored: RegisterState) -> JournalSequence? {
         // A disk that would refuse the accept must refuse the promise, which keeps the outcome certain.
         guard !key.isLocal, store.readOnlyReason == nil, overloadReason == nil, time.standing == .agreed,
-            !peers.includesNode(lacking: .sixthRelease),
             !stored.isListableAsExpired || Mutation.expiringPromiseUnstored.isOn
         else { return nil }
         raiseCeiling(for: ballot.time)

@@ -16,7 +16,7 @@ extension NodeContext {
         let beforeMs = ageClockMs - min(ageClockMs, limits.graceMs)
         let old = page.items.filter { $0.state.accepted == nil && $0.state.promised.time.milliseconds < beforeMs }
         guard let highest = old.map(\.state.promised.time).max(), hasRoomForBackgroundWrites, ring?.next == nil,
-            isReplicaReady, !peers.includesNode(lacking: .sixthRelease)
+            isReplicaReady
         else { return }
         if !Mutation.droppedPromiseUncovered.isOn { _ = promises.storeFloor(atLeast: highest, in: store) }
         for item in old { gate.wrote(item.key, store.apply(.forget(item.key))) }

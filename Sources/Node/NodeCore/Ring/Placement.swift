@@ -2,14 +2,7 @@ import Wire
 
 /// How this node places keys, acceptors and partitions when it proposes them.
 extension NodeContext {
-    /// A node of an earlier release would take the parts of a zone for configured zones in its next proposal, so no zone is split
-    /// for the first time while one is known.
-    var placementRule: PlacementRule {
-        let awaitsUpgrade =
-            peers.includesNode(lacking: .eighthRelease) && ring?.layout.follows(.hosts) != false
-            && !SiteMutation.splitsZonesBeforeUpgrade.isOn
-        return awaitsUpgrade || SiteMutation.zoneHoldsMajority.isOn ? .hosts : .zones
-    }
+    var placementRule: PlacementRule { SiteMutation.zoneHoldsMajority.isOn ? .hosts : .zones }
 
     /// Returns the ring at rest that this layout begins.
     func restingRing(_ layout: RingLayout, of cluster: ClusterID, epoch: Epoch) -> Ring {

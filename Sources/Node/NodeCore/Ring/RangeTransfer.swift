@@ -26,8 +26,6 @@ struct RangeTransfer {
     var asked: [NodeID] = []
     /// The replicas whose unstored promises this node's floor covers.
     var covered: [NodeID] = []
-    /// Whether this node had unstored promises when the epoch began. The floor that its own copying raises is for other ranges.
-    var beganWithUnstoredPromises = false
     /// Keys of the page whose copies differ and that are being settled, with the highest promise that was copied.
     var unsettled: [Key: Ballot] = [:]
     /// Whether a page could not be had from a quorum, so that the next time every replica is asked.
@@ -107,7 +105,6 @@ extension RegisterReplica {
         var fresh = RangeTransfer()
         fresh.epoch = ring.epoch
         fresh.page = transfer.page + 1
-        fresh.beganWithUnstoredPromises = context.promises.isUsed
         let segments = ring.segments
         let fact = context.store.fact(.transfer).flatMap { TransferFact($0) }
         if let next = ring.next {
@@ -284,7 +281,6 @@ extension RegisterReplica {
     private mutating func coverUnstoredPromises(ofSendersOf answers: [Message?], _ context: inout NodeContext) {
         let senders = zip(transfer.asked, answers).filter { node, answer in
             answer != nil && node != context.identity.id && !transfer.covered.contains(node)
-                && !context.peers.lacks(.sixthRelease, at: node)
         }.map(\.0)
         guard !senders.isEmpty, !Mutation.copyWithoutFloor.isOn else { return }
         transfer.covered += senders

@@ -37,12 +37,6 @@ extension RingManager {
                     "\(copier.name) would have to copy keys and does not answer: bring it back, or remove all lost nodes in one change, as in 'stormo ring remove n4,n5' or 'stormo ring replace n4,n5 n6,n7'\(hint)"
                 )
             }
-            if let copier = plan.shares.first(where: { $0.copies > 0 && context.needsUpgradeToCopy($0.node) }) {
-                throw RingRefusal(
-                    .ringRefused,
-                    "\(copier.name) runs a release before 0.6.0, which cannot copy keys from more than three replicas of this one: upgrade it first"
-                )
-            }
             let isAbort = if case .abort = request.change { true } else { false }
             let joint = Ring(
                 clusterID: ring.clusterID, epoch: Epoch(ring.epoch.rawValue + 1), layout: ring.layout,
@@ -91,14 +85,9 @@ extension RingManager {
                 throw RingRefusal(
                     .ringRefused, "a replication factor is 1 to \(WireLimits.ringMembersMax), found \(wanted)")
             }
-            if wanted == factor, !ring.ignoresHosts { try requireBetterPlacement(than: ring, context) }
+            if wanted == factor, !ring.ignoresHosts { try requireBetterPlacement(than: ring) }
             factor = wanted
         case .abort: break
-        }
-        if context.usesTransactions, let older = joining.first(where: { context.peers.lacks(.transactions, at: $0.id) })
-        {
-            throw RingRefusal(
-                .ringRefused, "the cluster uses transactions, which \(older.name) cannot store: upgrade it first")
         }
         let members = names.ringMembers.filter { !leaving.contains($0) } + joining
         // A scan asks the members of both layouts, and keeps one bit for each.
@@ -119,14 +108,9 @@ extension RingManager {
     }
 
     /// A change that keeps the members and the number of replicas must at least spread them better.
-    private func requireBetterPlacement(than ring: Ring, _ context: NodeContext) throws(RingRefusal) {
+    private func requireBetterPlacement(than ring: Ring) throws(RingRefusal) {
         guard ring.isOutdated, !SiteMutation.outdatedRingStays.isOn else {
             throw RingRefusal(.ringRefused, "the replication factor is \(ring.replicationFactor) already")
-        }
-        guard context.placementRule == .zones else {
-            throw RingRefusal(
-                .ringRefused,
-                "a node runs a release before 0.8.0, which cannot spread replicas over zones: upgrade all nodes first")
         }
     }
 

@@ -67,14 +67,7 @@ struct RollbackDetector {
 
     /// Asks a peer for its mark. This is the first frame on a connection, so the peer checks before it reads anything else.
     func requestMarks(of node: NodeID, _ context: inout NodeContext) {
-        guard !context.peers.isOlder(node) else { return }
         context.send(message(for: node), to: node, Self.requestID)
-    }
-
-    /// Records that a peer runs a version without marks.
-    mutating func skipCheck(of node: NodeID, _ context: inout NodeContext) {
-        if !checked.contains(node) { checked.append(node) }
-        endWaitIfComplete(&context)
     }
 
     /// Records a peer's message. The caller has acted on `isBehind` already.
@@ -102,7 +95,7 @@ struct RollbackDetector {
 
     /// Sends the latest mark to all peers if that is due, and otherwise to the witnesses, which change with each broadcast.
     private mutating func sendMark(_ context: inout NodeContext) {
-        var peers = context.peers.connected.filter { checked.contains($0) && !context.peers.isOlder($0) }
+        var peers = context.peers.connected.filter(checked.contains)
         broadcast.isOwed = peers.count > Self.witnesses && context.nowMs < broadcast.dueMs
         if broadcast.isOwed {
             peers = (0..<Self.witnesses).map { peers[(witnessTurn + $0) % peers.count] }

@@ -46,7 +46,7 @@ extension NodeContext {
         }
         space.record(own, of: identity.id, nowMs: nowMs)
         space.nextReportMs = nowMs + ClusterSpace.repeatMs
-        for node in peers.connected where peers.has(.fourthRelease, at: node) && node != identity.id {
+        for node in peers.others {
             if !TransactionMutation.fullDiskUnreported.isOn { send(.spaceReport(own), to: node) }
         }
     }

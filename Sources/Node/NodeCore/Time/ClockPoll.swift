@@ -7,19 +7,15 @@ struct ClockSample {
     let receivedMs: UInt64
     let host: ClockBounds
     /// Nil while the node does not know the cluster's time.
-    private(set) var time: ClockBounds?
-
-    /// A node of an earlier release reports the time of its last step, which may be an idle tick ago.
-    private static let staleMsMax: Int64 = 500
+    let time: ClockBounds?
 
     init(_ reading: TimeReading, of node: NodeID, sentMs: UInt64, receivedMs: UInt64) {
         (self.node, self.reading, self.receivedMs) = (node, reading, receivedMs)
         host = ClockBounds(reading.hostMs, sentMs: sentMs, receivedMs: receivedMs)
         time = reading.timeMs.map { ClockBounds($0, sentMs: sentMs, receivedMs: receivedMs) }
-        if reading.decidedMs == 0 { time?.upper += Self.staleMsMax }
     }
 
-    /// Nil for a node that has just started, or runs an earlier release.
+    /// Nil for a node that has just started.
     var decision: ClockDecision? {
         reading.decidedMs == 0 ? nil : ClockDecision(timeMs: reading.decidedMs, leads: reading.leads)
     }

@@ -46,12 +46,3 @@ enum DeferredKeys {
         }
     }
 }
-
-extension NodeContext {
-    /// Whether every node that can coordinate a transaction respects barriers.
-    var mayDeferBatches: Bool {
-        ((ring?.allMembers.map(\.id) ?? []) + peers.connected).allSatisfy {
-            $0 == identity.id || peers.has(.fourthRelease, at: $0)
-        }
-    }
-}

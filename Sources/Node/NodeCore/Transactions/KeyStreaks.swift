@@ -28,7 +28,7 @@ struct KeyStreaks {
     /// Records a committed plan, and returns the indexes of the releases that are kept for the next transaction.
     mutating func extend(by plan: TransactionPlan, completion: UInt64, _ context: NodeContext) -> [Int] {
         // A release must follow the plan's records, and a full disk may take a release but no hold.
-        guard plan.publishes.isEmpty, context.space.isAmple, context.mayKeepKeys else { return [] }
+        guard plan.publishes.isEmpty, context.space.isAmple else { return [] }
         let limits = context.limits.transactions
         var items: [Int] = []
         for (item, release) in plan.releases.enumerated() {
@@ -66,16 +66,13 @@ struct KeyStreaks {
 }
 
 extension NodeContext {
-    /// The waiters of an older node cannot recall a key, and would starve.
-    fileprivate var mayKeepKeys: Bool { mayDeferBatches }
-
     /// Asks an intent's coordinator to end its streak on the key. A waiter repeats this, so the message may be lost.
     mutating func recall(_ key: Key, from intent: Intent) {
         guard !key.isSystem, !TransactionMutation.waitersNeverRecall.isOn else { return }
         let node = intent.attempt.node
         if node == identity.id {
             reportRecall(of: key)
-        } else if peers.isConnected(node), peers.has(.fourthRelease, at: node) {
+        } else if peers.isConnected(node) {
             send(.release(ReleaseKey(key: key, attempt: .zero, planned: nil)), to: node)
         }
     }

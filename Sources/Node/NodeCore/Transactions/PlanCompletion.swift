@@ -114,14 +114,14 @@ struct PlanCompletion {
         if isOutdated(context) { return .timedOut }
         let stallMs = context.limits.transactions.overdueMs / 2
         if context.nowMs > exchange(&tickedMs, with: context.nowMs) + stallMs { graceEndMs = context.nowMs + stallMs }
-        if stages.first == .publishing, isDeferralDue(primaries, context), context.mayDeferBatches {
+        if stages.first == .publishing, isDeferralDue(primaries, context) {
             (deferred, failed) = (open.map { plan.publishes[$0] }, [])
             stages = [.deferring, .raisingBarriers] + stages.dropFirst()
             deadlineMs = context.nowMs + context.limits.operationTimeoutMs
             return start(primaries, &context)
         }
         guard !failed.isEmpty, context.nowMs >= retryMs else { return nil }
-        let awaitsDeferral = stages.first == .publishing && deferralMs != .max && context.mayDeferBatches
+        let awaitsDeferral = stages.first == .publishing && deferralMs != .max
         guard context.nowMs < deadlineMs || awaitsDeferral else {
             if stages.first == .releasing { dropPublishesFromSlot(&context) }
             return .timedOut

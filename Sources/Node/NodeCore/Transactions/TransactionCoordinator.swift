@@ -29,7 +29,6 @@ struct TransactionCoordinator {
     private var primaries = PrimaryCalls()
     private var sweep: SlotSweep
     private var deferred = DeferredBatches()
-    private var upgrade = TransactionUpgrade()
     /// Partitions with a batch that could be neither published nor deferred, and until when they get no further ones: each would pin a slot.
     private var stalledUntilMs: [PartitionID: UInt64] = [:]
 
@@ -78,7 +77,6 @@ struct TransactionCoordinator {
         _ step: TransactionStep, _ result: OperationResult, stampMs: UInt64, _ context: inout NodeContext
     ) {
         switch step {
-        case .marker: resume(afterMarker: upgrade.finish(result, &context), &context)
         case .watermark(let id, let batch):
             if let request = self[id] { record(watermark: result, of: batch, for: request, &context) }
         case .outcome(let id):
@@ -108,7 +106,6 @@ struct TransactionCoordinator {
     mutating func dropUnusedPrimaries(_ context: NodeContext) { primaries.dropUnused(context) }
 
     mutating func tick(_ context: inout NodeContext) {
-        upgrade.tick(&context)
         guard !isIdle else { return }
         send(streaks.expire(nowMs: context.nowMs), &context)
         sweep.tick(&context)
@@ -156,10 +153,6 @@ struct TransactionCoordinator {
             let detail = "\(context.identity.name) reaches too few replicas of \(key.label)"
             return giveUp(request, ErrorMessage(code: .noQuorum, detail: detail), &context)
         }
-        guard context.usesTransactions else {
-            request.phase = .awaitingMarker
-            return upgrade.ask(&context)
-        }
         if let stalled = partitions.first(where: { stalledUntilMs[$0] ?? 0 > context.nowMs || deferred.isDraining($0) })
         {
             return retry(request, behind: stalled, &context)
@@ -193,13 +186,6 @@ struct TransactionCoordinator {
             request.replay = StoredOutcome.replay(stored, digest: digest, isPending: isPending)
         }
         if case .refusing(let error) = request.phase { finish(request, .error(error), &context) }
-    }
-
-    private mutating func resume(afterMarker refusal: ErrorMessage?, _ context: inout NodeContext) {
-        for id in requests.keys.sorted() {
-            guard let request = requests[id], case .awaitingMarker = request.phase else { continue }
-            if let refusal { retry(request, after: refusal, &context) } else { begin(request, &context) }
-        }
     }
 
     private mutating func record(
@@ -320,7 +306,7 @@ struct TransactionCoordinator {
     }
 
     private mutating func retry(_ request: Request, after error: ErrorMessage, _ context: inout NodeContext) {
-        guard ![.unknownTopic, .upgradeRequired, .noRing].contains(error.code) else {
+        guard ![.unknownTopic, .noRing].contains(error.code) else {
             return finish(request, .error(error), &context)
         }
         // Other codes would tell the client something about this node or this request that is not true of them.
@@ -358,7 +344,7 @@ struct TransactionCoordinator {
         switch request.phase {
         case .pausing(let untilMs) where sixteenths < 12: if context.nowMs >= untilMs { begin(request, &context) }
         case _ where sixteenths < 12: break
-        case .pausing, .awaitingMarker, .awaitingWatermarks:
+        case .pausing, .awaitingWatermarks:
             finish(request, .error(timeout(.noQuorum, "a quorum or a partition's primary did not answer")), &context)
         case .refusing(let error): finish(request, .error(error), &context)
         case .awaitingTurn:

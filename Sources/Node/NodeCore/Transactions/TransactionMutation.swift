@@ -26,9 +26,8 @@ package enum TransactionMutation: String, BreakableRule {
     // Operations that meet an intent.
     case readSkipsUndecided, readTrustsFreeSlot, readIgnoresBase, readReportsPlannedExpiry, readWaitsForRelease
     case scanSkipsHeldTombstone, comparisonIgnoresIntent, hintIgnoresIntent, youngerNeverYields, retryHoldsNoReads
-    // Recovery, repair and upgrades.
+    // Recovery and repair.
     case abortSkipsSlot, noSweep, repairDropsIntent, collectorDropsIntent, transferDropsIntent
-    case enabledBeforeAllUpgraded
     // Sick partitions and full disks.
     case commitIgnoresHealth, batchesNeverDeferred, deferredBatchNotStored, barrierIgnored, barrierLiftedUnchecked
     case replayIgnoresDeferred, readBeyondEndUnconfirmed, isolatedPrimaryReportsEnd

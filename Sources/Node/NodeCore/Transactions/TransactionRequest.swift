@@ -3,7 +3,6 @@ import Wire
 /// A client's transaction at its coordinator, from its arrival to its response.
 final class TransactionRequest {
     enum Phase {
-        case awaitingMarker
         /// It holds nothing yet, so a partition that is down blocks no key.
         case awaitingWatermarks
         case awaitingTurn
@@ -26,7 +25,7 @@ final class TransactionRequest {
     let sinceMs: UInt64
     /// Nil once it is answered.
     var replyTo: RequestID?
-    var phase = Phase.awaitingMarker
+    var phase = Phase.awaitingWatermarks
     var failures = 0
     var lastFailure: ErrorMessage?
     var watermarks: [Offset] = []

@@ -8,7 +8,6 @@ enum TransactionStep {
         let number: Int
     }
 
-    case marker
     /// A plain read of the idempotency key.
     case outcome(request: UInt64)
     /// Reads that tell a replay whether its records are still deferred.
@@ -44,7 +43,7 @@ enum TransactionStep {
             id.request
         case .completion(let id, _, _), .outcome(let id), .note(let id), .notedBatch(let id): id
         case .primary(let call): if case .transaction(let step) = call.requester { step.request } else { nil }
-        case .marker, .ownSlot, .overdueSlot, .recall, .drain, .configuration: nil
+        case .ownSlot, .overdueSlot, .recall, .drain, .configuration: nil
         }
     }
 }

@@ -3,11 +3,6 @@ import StormoClient
 import Wire
 import WireTransport
 
-extension StoredFormat {
-    /// An older node would store these keys and never fire them.
-    static let timers = StoredFormat("delayed records and schedules", feature: .transactions, roles: [.node])
-}
-
 /// Restores the delayed records and schedules of one topic. It keeps those that the cluster has.
 ///
 /// The topic's timers are paused meanwhile. Otherwise one could fire into the unfinished log, or fire and then be restored again.
@@ -33,7 +28,6 @@ struct TimerRestore: Sendable {
                 if case .schedule(let name) = key { schedules.append(name) } else { recordCount += 1 }
             }
         }
-        if hasTimers { try await topic.client.require(.timers) }
     }
 
     /// Creates the topic, runs `restoreLog`, and stores the timers. They stay paused until `StormoClient.endRestore`.

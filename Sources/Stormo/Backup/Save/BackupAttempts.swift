@@ -31,14 +31,10 @@ struct BackupAttempts: Sendable {
             } catch let error as CutError {
                 writer.removeFiles(except: [])
                 progress.reset()
-                guard session.older.isEmpty else {
-                    return try await saveLive(
-                        because: "an older release runs on \(ClusterFeatures.list(session.older))")
-                }
                 guard let seconds = waits.popFirst() else {
                     guard !session.unreachable.isEmpty else { throw error }
                     return try await saveLive(
-                        because: "this command cannot reach \(ClusterFeatures.list(session.unreachable))")
+                        because: "this command cannot reach \(session.unreachable.joined(separator: ", "))")
                 }
                 Console.warning("\(error); the backup starts again in \(seconds) s")
                 try await Task.sleep(for: .seconds(seconds))

@@ -14,8 +14,6 @@ final class PinSession: Sendable {
     let client: StormoClient
     private let id = UInt64.random(in: .min ... .max)
     private let nodes: [NodeID]
-    /// The names of the members that cannot pin, because they run an older release.
-    let older: [String]
     /// The names of the members that the cluster sees alive and that do not respond to this command.
     let unreachable: [String]
     /// The failure of each node that has let a read time out. It is not waited for again.
@@ -28,15 +26,14 @@ final class PinSession: Sendable {
         let probes = await client.exchange(
             Cut.round(.unpin(Unpin(id: id)), to: members.map(\.id)), timeoutMs: Self.controlTimeoutMs, retries: true)
         let alive = (client.cluster?.members ?? []).filter { $0.state == .alive }.map(\.identity.id)
-        var (nodes, older, unreachable) = ([NodeID](), [String](), [String]())
+        var (nodes, unreachable) = ([NodeID](), [String]())
         for member in members {
             switch probes[member.id] {
             case .success: nodes.append(member.id)
-            case .failure(.refused(.invalid, _)): older.append(member.name)
             default: if alive.contains(member.id) { unreachable.append(member.name) }
             }
         }
-        (self.nodes, self.older, self.unreachable) = (nodes, older, unreachable)
+        (self.nodes, self.unreachable) = (nodes, unreachable)
     }
 
     /// Takes a cut, and keeps its pins for the duration of `body`. Call it once.

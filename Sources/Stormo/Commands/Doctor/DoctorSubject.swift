@@ -18,7 +18,7 @@ enum DoctorSubject: String {
         case .nodePaused, .inSyncFlapping, .slowRequests, .writesSlowed: self = .latency
         case .sharedHost, .sharedZone: self = .redundancy
         case .certificateExpires, .certificateExpired, .credentialsUnusable: self = .certificates
-        case .differentVersions: self = .versions
+        case .differentVersions, .wrongVersion: self = .versions
         case .differentSettings, .ignoredZone: self = .settings
         case .applicationStopped: self = .applications
         case .backupFailing: self = .backups

@@ -33,7 +33,7 @@ struct ClockCommand: AsyncParsableCommand {
                     try await client.confirmClocks(at: node)
                 }
                 guard !readings.isEmpty else {
-                    throw ClientError.unreachable("no node of version 0.4.0 or later has responded")
+                    throw ClientError.unreachable("no node has responded")
                 }
                 return (client.cluster?.ringMembers ?? []).sorted { $0.name < $1.name }.map { member in
                     let timeMs = readings[member.id].flatMap { reading in reading.timeMs?.less(reading.leads.leadMs) }

@@ -119,7 +119,6 @@ struct RingCommand: AsyncParsableCommand {
             let session = try ClientSession(flags, name: "ring")
             let isAbort = if case .abort = change { true } else { false }
             let report = try await session.run { client in
-                if let cluster = client.cluster { try await HostSupportCheck.run(before: change, in: cluster, session) }
                 // Before it begins: nodes that copy soon hold more than their share.
                 let statistics = await client.statisticsOfNodes()
                 let plan = try await client.changeRing(change, dryRun: dryRun)

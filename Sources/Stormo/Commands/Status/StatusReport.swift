@@ -16,7 +16,7 @@ struct StatusReport: Encodable, Sendable, Hashable {
         var address: String
         /// Its failure domain.
         var zone: String
-        /// `alive`, `suspect`, `dead`, `left`, or `unknown`.
+        /// `alive`, `suspect`, `dead`, `left`, `wrong_version`, or `unknown`.
         var state: String
         /// Share of all keys for which it is the first replica, in percent.
         var ownsPercent: Double
@@ -91,7 +91,7 @@ struct StatusReport: Encodable, Sendable, Hashable {
             let found = answers.statistics.first { $0.member.id == member.id }.flatMap { try? $0.statistics.get() }
             return Node(
                 name: member.name, id: "\(member.id)", address: member.address, zone: member.zone,
-                state: cluster.stateText(of: member.id),
+                state: answers.stateText(of: member.id),
                 ownsPercent: ((ring?.primaryShare(of: member.id) ?? 0) * 1_000).rounded() / 10,
                 conversionPercent: found?[.storageConverting] == 1 ? found?[.storageConversionPercent] : nil,
                 statistics: found.map { Dictionary($0.items.map { ($0.name, $0.value) }) { first, _ in first } })

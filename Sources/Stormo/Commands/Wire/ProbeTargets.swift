@@ -54,6 +54,7 @@ struct ProbeTargets: Sendable {
             clusterName: client.clusterName, credentials: client.credentials,
             identity: PeerIdentity(
                 role: .tool, id: .none, name: client.name, incarnation: SystemClock.wallMs, address: ""))
+        configuration.versionMin = Handshake.clientVersion
         // A stopped process takes connections and says nothing.
         configuration.handshakeTimeoutMs = min(configuration.handshakeTimeoutMs, Int64(session.timeoutMs))
         configuration.connectTimeoutMs = min(configuration.connectTimeoutMs, Int64(session.timeoutMs))

@@ -8,7 +8,6 @@ import WireTransport
 /// failed request is repeated on a new connection if the files have changed. Every other failure is the caller's to report.
 actor RenewingProbe {
     nonisolated let peer: PeerIdentity
-    nonisolated let features: ProtocolFeatures
     /// How long the first connection and its handshake took, in microseconds.
     nonisolated let openedAfterUs: UInt64
 
@@ -27,7 +26,6 @@ actor RenewingProbe {
         self.connection = connection
         self.presented = presented
         peer = connection.peer
-        features = connection.features
         openedAfterUs = connection.openedAfterUs
     }
 

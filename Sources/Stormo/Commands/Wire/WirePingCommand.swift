@@ -70,16 +70,13 @@ struct WirePingCommand: AsyncParsableCommand {
             let probe = try await targets.follow(target)
             result.name = probe.peer.name
             result.handshakeMs = PingResult.ms(probe.openedAfterUs)
-            // Nodes of the first release know no ping; what they answer most quickly is as good.
-            let question: Message =
-                probe.features.contains(.observation) ? .ping : .repairRequest(RepairRequest(begin: false))
             var times: [UInt64] = []
             for number in 0..<count {
                 if number > 0 { try? await Task.sleep(for: .milliseconds(pauseMs)) }
                 if Task.isCancelled { break }
                 result.sent += 1
                 do throws(MessageError) {
-                    times.append(try await probe.ask(question, waitMs: 2_000).afterUs)
+                    times.append(try await probe.ask(.ping, waitMs: 2_000).afterUs)
                 } catch {
                     result.lost += 1
                     result.problem = "\(error)"

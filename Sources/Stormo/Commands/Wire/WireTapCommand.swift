@@ -133,9 +133,6 @@ private struct NodeTap: Sendable {
     init(_ target: ProbeTargets.Target, _ targets: ProbeTargets) async throws {
         probe = try await targets.follow(target)
         address = target.address
-        guard probe.features.contains(.observation) else {
-            throw MessageError("\(name) runs a version that cannot be tapped: upgrade it")
-        }
     }
 
     /// Returns the frames since the last call, and waits a moment if there are none.

@@ -85,7 +85,7 @@ struct GrantArguments: ParsableArguments {
         let summary = String(decoding: Grants(grants).summary.utf8.prefix(100), as: UTF8.self)
         let session = try ClientSession(flags, name: "\(Holder.noun) \(verb) \(name) \(summary)")
         let (result, open) = try await session.run { client in
-            let (before, after) = try await Accounts.changeInUpgradeOrder(in: client) { accounts throws(AccountError) in
+            let (before, after) = try await Accounts.changeWithCopies(in: client) { accounts throws(AccountError) in
                 var unchanged = accounts
                 return (
                     try? Holder.changeGrants(of: name, .add([]), in: &unchanged),

@@ -89,8 +89,7 @@ struct TokenCommand: AsyncParsableCommand {
             let account = rights.identity(name)
             let key = sqs ? AccessKey.random() : nil
             let (token, displaced) = try await session.run { client in
-                if key != nil { try await client.require(Accounts.accessKeysFormat) }
-                return try await Accounts.changeInUpgradeOrder(in: client) { accounts throws(AccountError) in
+                try await Accounts.changeWithCopies(in: client) { accounts throws(AccountError) in
                     let nowMs = client.timeOfDayMs
                     let displaced = accounts.tokenToDisplace(nowMs: nowMs)
                     let token = try accounts.addToken(
@@ -122,7 +121,7 @@ struct TokenCommand: AsyncParsableCommand {
                 throw ValidationError("--overlap is a time from 0s to 30d, as in 10m")
             }
             let (text, token) = try await ClientSession(flags, name: "token rotate \(name)").run { [name] client in
-                try await Accounts.changeInUpgradeOrder(in: client) { accounts throws(AccountError) in
+                try await Accounts.changeWithCopies(in: client) { accounts throws(AccountError) in
                     try accounts.rotateToken(name, overlapMs: overlapMs, nowMs: client.timeOfDayMs)
                 }
             }

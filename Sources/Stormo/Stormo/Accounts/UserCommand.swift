@@ -151,7 +151,7 @@ extension ClientSession {
     func changeAccounts<Value: Sendable>(
         _ change: @escaping @Sendable (inout Accounts) throws(AccountError) -> Value
     ) async throws -> Value {
-        try await run { try await Accounts.changeInUpgradeOrder(in: $0, change) }
+        try await run { try await Accounts.changeWithCopies(in: $0, change) }
     }
 }
 

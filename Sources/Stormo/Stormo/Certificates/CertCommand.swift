@@ -126,7 +126,7 @@ struct CertCommand: ParsableCommand {
         @OptionGroup var lifetime: Lifetime
         @OptionGroup var format: OutputOptions
 
-        @Flag(help: "Permit only status, doctor and trace. Nodes before 0.5.0 refuse it.") var observer = false
+        @Flag(help: "Permit only status, doctor and trace.") var observer = false
 
         func validate() throws { try CertCommand.checkDirectory(directory, for: name) }
 

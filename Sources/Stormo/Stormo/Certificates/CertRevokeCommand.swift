@@ -28,8 +28,6 @@ struct CertRevokeCommand: AsyncParsableCommand {
               stormo cert revoke node1 --keep-newest
             """)
 
-    private static let storedFormat = StoredFormat("revoked certificates", feature: .fifthRelease, roles: [.node])
-
     @Argument(help: "A name, for all of its certificates; or a certificate's directory, file or serial number.")
     var name: String
     @Flag(help: "Spare the newest certificate of the name.") var keepNewest = false
@@ -50,7 +48,6 @@ struct CertRevokeCommand: AsyncParsableCommand {
                     "this command uses that certificate, and could be the last one that can: use another with --tls")
         }
         try await session.run { client in
-            try await client.require(Self.storedFormat)
             try await Self.refuseLivingNodes(among: entries, in: client)
             try await Self.store(entries, in: client)
         }

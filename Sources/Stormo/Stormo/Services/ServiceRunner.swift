@@ -75,6 +75,7 @@ enum ServiceRunner {
             credentials: credentials, role: role, name: name)
         // Agents have their own ways to find out, and cannot wait; callers of a gateway often cannot find out.
         configuration.findsLostWrites = role == .gateway
+        configuration.isPartOfCluster = true
         let client = StormoClient(configuration: configuration, logger: logger)
         ApplicationClock.follow(client)
         return client

@@ -111,7 +111,7 @@ extension QueueScheduler {
         /// There is at least one delivery, and the scheduler knows each partition.
         case settle(UInt64, [(partition: UInt32, delivery: QueueDelivery)], QueueVerdict)
         /// Ends like a settlement. A stale index means that another shelf came first, and that it should be repeated.
-        case redrive(UInt64, partition: UInt32, [QueueRedrive], closing: LetterClosure?)
+        case redrive(UInt64, partition: UInt32, [QueueRedrive], closing: LetterClosure)
         /// Ends like a settlement. `ends` has the end of each partition's log.
         case purge(UInt64, ends: [Offset])
         case transactionWaits(partition: UInt32)

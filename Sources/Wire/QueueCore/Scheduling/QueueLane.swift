@@ -98,7 +98,7 @@ struct QueueLane {
 
     /// Redriven messages arrive on a shelf, because the window may have no room for them.
     mutating func redrive(
-        _ messages: [QueueRedrive], closing closure: LetterClosure?, for id: UInt64, _ context: inout QueueContext
+        _ messages: [QueueRedrive], closing closure: LetterClosure, for id: UInt64, _ context: inout QueueContext
     ) {
         let state = cache.register.state
         guard state.shelves.count < QueuePolicy.shelvesMax else {

@@ -1,11 +1,5 @@
 package import Wire
 
-extension StoredFormat {
-    /// An older node would delete the records for their age, and an older gateway would drop the origin with a change of retention.
-    package static let topicOrigins = StoredFormat(
-        "append times and stream positions of restored topics", feature: .fifthRelease, roles: [.node, .gateway])
-}
-
 /// Reads and writes the `TopicOrigin` of restored topics.
 extension StormoClient {
     /// Nil unless a restore has filled this incarnation of the topic.

@@ -26,17 +26,15 @@ extension StormoClient {
         try await router.watch(request, patienceMs: max(request.waitMs, ClientLimits.watchMs / 4))
     }
 
-    /// The connected members that can watch a set of keys, the responsive and near ones first. Nil if all that are connected are too old.
-    package func keySetNodes() async -> [NodeID]? {
+    /// The connected members that can watch a set of keys, the responsive and near ones first.
+    package func keySetNodes() async -> [NodeID] {
         let engine = router.engine
         let members = Set(router.cluster?.ring?.members.map(\.id) ?? [])
-        let found = engine.eventLoop.submit { () -> [NodeID]? in
+        let found = engine.eventLoop.submit { () -> [NodeID] in
             let links = engine.open.all.filter { $0.nodeID.map(members.contains) == true }
-            let able = links.filter { $0.connection?.features.contains(.eighthRelease) == true }
-            guard !able.isEmpty || links.isEmpty else { return nil }
-            let nearestMs = able.compactMap(\.distance.roundTripMs).min() ?? 0
+            let nearestMs = links.compactMap(\.distance.roundTripMs).min() ?? 0
             func rank(_ link: NodeLink) -> Int { !link.isGood ? 2 : link.distance.isAboutAsNear(as: nearestMs) ? 0 : 1 }
-            return able.shuffled().sorted { rank($0) < rank($1) }.compactMap(\.nodeID)
+            return links.shuffled().sorted { rank($0) < rank($1) }.compactMap(\.nodeID)
         }
         do { return try await found.get() } catch { return [] }
     }

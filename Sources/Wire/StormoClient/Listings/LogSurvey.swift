@@ -29,9 +29,9 @@ struct LogSurvey: Sendable {
                 for node in partition.replicas { held[node, default: []].append(id) }
             }
         }
-        let (requests, only) = (Array(held), topics.count == 1 ? topics[0].name : "")
+        let requests = Array(held)
         let reports = await pipelined(requests, inFlightMax: requests.count) { request in
-            try? await Self.logs(of: request.value, topic: only, at: request.key, engine)
+            try? await Self.logs(of: request.value, at: request.key, engine)
         }
         var newest: [PartitionID: ServedLog] = [:]
         for (node, logs) in zip(requests.map(\.key), reports) {
@@ -82,32 +82,18 @@ struct LogSurvey: Sendable {
         return found
     }
 
-    /// - Parameter topic: the name that all the partitions share; empty if they have several.
-    private static func logs(
-        of ids: [PartitionID], topic: String, at node: NodeID, _ engine: RouterEngine
-    ) async throws(ClientError) -> [ServedLog] {
+    private static func logs(of ids: [PartitionID], at node: NodeID, _ engine: RouterEngine) async throws(ClientError)
+        -> [ServedLog]
+    {
         var logs: [ServedLog] = []
-        do throws(ClientError) {
-            for start in stride(from: 0, to: ids.count, by: ListingLimits.extentsMax) {
-                let request = ExtentsRequest(partitions: Array(ids[start...].prefix(ListingLimits.extentsMax)))
-                guard case .extents(let answer) = try await ask(.extentsRequest(request), at: node, engine) else {
-                    throw Router.unexpectedAnswer
-                }
-                logs += answer.logs
+        for start in stride(from: 0, to: ids.count, by: ListingLimits.extentsMax) {
+            let request = ExtentsRequest(partitions: Array(ids[start...].prefix(ListingLimits.extentsMax)))
+            guard case .extents(let answer) = try await ask(.extentsRequest(request), at: node, engine) else {
+                throw Router.unexpectedAnswer
             }
-            return logs
-        } catch {
-            guard case .refused(.invalid, _) = error else { throw error }
+            logs += answer.logs
         }
-        // Nodes before 0.4.0 report extents only within whole descriptions.
-        guard case .topics(let answer) = try await ask(.describeTopics(DescribeTopics(name: topic)), at: node, engine)
-        else { throw Router.unexpectedAnswer }
-        return answer.topics.flatMap { topic in
-            topic.partitions.compactMap { partition in
-                let id = PartitionID(topic: topic.id, index: partition.index)
-                return partition.extent.map { ServedLog(partition: id, epoch: partition.epoch, extent: $0) }
-            }
-        }
+        return logs
     }
 
     private static func ask(_ request: Message, at node: NodeID, _ engine: RouterEngine) async throws(ClientError)

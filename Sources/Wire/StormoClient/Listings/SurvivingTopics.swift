@@ -7,7 +7,7 @@ package struct SurvivingTopics: Sendable {
     package var topics: [TopicInfo]
     /// The names of the others: their register has no quorum, or none of their partitions' registers has.
     package var unreadable: [String]
-    /// The queues of which an answering node of 0.8.0 or later has a copy.
+    /// The queues of which an answering node has a copy.
     package var queues: [QueuePlace] = []
 
     /// A result that is put together by hand.

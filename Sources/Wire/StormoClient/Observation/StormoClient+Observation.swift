@@ -80,7 +80,6 @@ extension StormoClient {
         }
     }
 
-    /// A node of an older version ends the connection when it is asked what it does not know: it is not asked.
     private func observe(_ message: Message, at node: NodeID, waitMs: UInt64 = 0) async throws(ClientError) -> Message {
         try await router.engine.send(message, to: .node(node), safety: .repeatable, waitMs: waitMs)
     }

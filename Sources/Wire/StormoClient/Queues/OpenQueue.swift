@@ -1,31 +1,6 @@
 import QueueCore
 import Wire
 
-extension StoredFormat {
-    /// Version 2 of a queue's definition and state, when an operator asks for it.
-    fileprivate static let managedQueues = StoredFormat(
-        "pauses, run limits and redrives of queues", feature: .transactions, roles: [.gateway, .tool])
-    /// Version 2 of a state, when a nack would cause it. That also waits for users' own programs, which may be workers.
-    static let protectedDelays = StoredFormat(
-        "long delays of queues", feature: .transactions, roles: [.gateway, .tool, .agent])
-    /// Version 3 of a definition and a state, and the owner in a topic's register. An older program could not list any queue.
-    static let owningQueues = StoredFormat(
-        "queues that own their topics", feature: .fourthRelease, roles: [.node, .gateway, .tool, .agent])
-    /// A seek by an older program would drop the messages that only their copies hold.
-    static let copiedLaggards = StoredFormat(
-        "copies of failing jobs", feature: .sixthRelease, roles: [.node, .gateway, .tool, .agent])
-    /// An older program would deliver a key's first message again while a worker has the rest of its run.
-    static let keyRuns = StoredFormat(
-        "several messages of one key in flight", feature: .sixthRelease, roles: [.gateway, .tool, .agent])
-}
-
-extension StormoClient {
-    /// Each queue has a version of its own, so an earlier permit does not count.
-    func requireManagedQueues() async throws(ClientError) {
-        if let refusal = await features().refusal(of: .managedQueues) { throw refusal }
-    }
-}
-
 /// A queue and its topic, as they were read at one moment.
 struct OpenQueue: Sendable {
     let client: StormoClient

@@ -39,8 +39,7 @@ struct OwnedTopic: Sendable {
             )
         }
         let answer = try await inCluster { () throws(ClientError) in
-            try await client.require(.owningQueues)
-            return try await client.compareAndSet(TopicRegister.key(name), wanted.encoded, if: .absent)
+            try await client.compareAndSet(TopicRegister.key(name), wanted.encoded, if: .absent)
         }
         guard let found = answer.applied ? wanted : VersionedValue(answer.current).flatMap({ TopicRegister($0.value) })
         else { throw .cluster(.overloaded("another client is changing topic '\(name)'")) }
@@ -63,7 +62,6 @@ struct OwnedTopic: Sendable {
     /// Gives a restored topic back to its queue. The states must be restored first, since the primaries act on them.
     func markRestored(for queue: String, _ definition: QueueDefinition) async throws(QueueError) {
         guard definition.policy.ownsTopic else { return }
-        try await inCluster { () throws(ClientError) in try await client.require(.owningQueues) }
         try await update(definition.topicID) { $0.owner = .init(queue: queue, id: definition.id) }
     }
 

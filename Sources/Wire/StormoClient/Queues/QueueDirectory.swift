@@ -71,7 +71,6 @@ struct QueueDirectory: Sendable {
             }
             let definition = try await prepare(name, wanted, topic: settings, from: start)
             do throws(ClientError) {
-                if definition.isExtended { try await client.requireManagedQueues() }
                 try await QueueLetters.closeEarlierLetters(of: name, definition, client: client)
                 try await DropLedger(client: client, name: name, definition: definition).create()
                 let key = QueueKey.definition(queue: name).key
@@ -157,7 +156,6 @@ struct QueueDirectory: Sendable {
             guard next != queue.definition else { return }
             next.ownership.modifiedMs = client.timeOfDayMs
             let answer = try await inCluster { () throws(ClientError) in
-                if next.isExtended { try await client.requireManagedQueues() }
                 // Letters in the previous topic can no longer be found.
                 if next.deadLetterTopic != queue.definition.deadLetterTopic { try await queue.ledger.forgetOutcomes() }
                 return try await client.compareAndSet(
@@ -325,8 +323,7 @@ struct QueueDirectory: Sendable {
         for queue in queues where queue.definition.topic == topic {
             guard let id = queue.definition.topicID else { continue }
             let cuts = try await inCluster { () throws(ClientError) in
-                try await client.require(.rewoundQueues)
-                return try await TopicPast.cuts(of: PartitionID(topic: id, index: partition), client: client)
+                try await TopicPast.cuts(of: PartitionID(topic: id, index: partition), client: client)
             }
             guard let cuts else { continue }
             try await updateState(of: queue.name, queue.definition, partition) {

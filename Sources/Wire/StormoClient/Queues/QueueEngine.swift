@@ -18,11 +18,6 @@ actor QueueEngine {
     private let tuning: QueueTuning
     private var scheduler: QueueScheduler
     private var queue: OpenQueue
-    /// The last check of whether all clients can read shelves and copies, and its result.
-    private var formatCheck: Task<Void, Never>?
-    private var protectsDelays = false
-    private var copiesLaggards = false
-    private var nextLaggardCheckMs: UInt64 = 0
 
     private var lastRequest: UInt64 = 0
     private var receives: [UInt64: CheckedContinuation<Result<[QueueBatch], QueueFault>, Never>] = [:]
@@ -44,7 +39,7 @@ actor QueueEngine {
 
     /// Sets the timer, so that the engine closes even if it is never used.
     func start() {
-        checkFormat()
+        configure()
         handle(.tick)
     }
 
@@ -59,7 +54,7 @@ actor QueueEngine {
             try QueueLimits.check(ackWaitMs: ackWaitMs, ownsTopic: queue.definition.policy.ownsTopic)
         }
         let batching = QueueBatching(
-            perKeyMax: await permittedPerKey(demand.perKeyMax), isolatesSuspects: demand.isolatesSuspects)
+            perKeyMax: demand.perKeyMax, isolatesSuspects: demand.isolatesSuspects)
         guard !Task.isCancelled else { throw .cancelled }
         let number = try admit(waiting: receives.count, "receives")
         var ack: (input: QueueScheduler.Input, result: AsyncStream<Result<[Int], QueueFault>>)?
@@ -99,12 +94,6 @@ actor QueueEngine {
         }
     }
 
-    /// Every release with owning queues knows their runs.
-    private func permittedPerKey(_ wanted: Int) async -> Int {
-        guard wanted > 1, queue.definition.policy.isOrdered, !queue.definition.policy.ownsTopic else { return wanted }
-        return (try? await client.require(.keyRuns)) == nil ? 1 : wanted
-    }
-
     /// Applies a verdict, waits for the dead letters and copies that follow from it, and returns the stale receipts.
     func settle(
         _ receipts: [QueueReceipt], as verdict: @Sendable (QueueDefinition) -> QueueVerdict
@@ -112,10 +101,6 @@ actor QueueEngine {
         try await check(receipts)
         guard !receipts.isEmpty else { return [] }
         let verdict = verdict(queue.definition)
-        switch verdict {
-        case .nack, .reject, .changeVisibility(0): await formatCheck?.value
-        default: break
-        }
         return try await submit { .settle($0, receipts.map { ($0.partition, $0.delivery) }, verdict) }.map {
             receipts[$0]
         }
@@ -129,7 +114,7 @@ actor QueueEngine {
     }
 
     /// Puts messages back into a partition, and closes their letters in the same commit.
-    func redrive(_ messages: [QueueRedrive], in partition: UInt32, closing closure: LetterClosure?)
+    func redrive(_ messages: [QueueRedrive], in partition: UInt32, closing closure: LetterClosure)
         async throws(QueueError)
     {
         if Int(partition) >= scheduler.partitions, let failure = await verify() { throw failure }
@@ -355,7 +340,6 @@ actor QueueEngine {
             // A restore keeps the queue's id and changes the topic's.
             guard found.definition.id == id, found.topic.id == queue.topic.id else { throw .unknownQueue(name) }
             if found.version >= queue.version { queue = found }
-            checkFormat()
             configure()
             if client.router.queues.beginSweep(of: id) {
                 Task {
@@ -375,26 +359,9 @@ actor QueueEngine {
 
     private func configure() {
         var definition = queue.runningDefinition
-        if protectsDelays { definition.policy.protectDelays(from: queue.topic.configuration) }
-        if copiesLaggards { definition.policy.copyLaggards(in: queue.topic.configuration) }
+        definition.policy.protectDelays(from: queue.topic.configuration)
+        definition.policy.copyLaggards(in: queue.topic.configuration)
         handle(.configure(definition, partitions: queue.topic.partitions.count))
-    }
-
-    /// The check asks every node, so only a nack or a reject waits for it.
-    private func checkFormat() {
-        if queue.definition.policy.ownsTopic, !copiesLaggards, SystemClock.monotonicMs >= nextLaggardCheckMs {
-            nextLaggardCheckMs = SystemClock.monotonicMs + 60_000
-            Task {
-                copiesLaggards = (try? await client.require(.copiedLaggards)) != nil
-                configure()
-            }
-        }
-        guard !protectsDelays, formatCheck == nil else { return }
-        formatCheck = Task {
-            protectsDelays = (try? await client.require(.protectedDelays)) != nil
-            formatCheck = nil
-            configure()
-        }
     }
 
     // MARK: Signals

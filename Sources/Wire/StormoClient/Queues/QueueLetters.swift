@@ -137,7 +137,6 @@ struct QueueLetters {
     ) async throws(QueueError) -> DeadLetterProgress {
         let (client, lease) = (queue.client, Key.system("queue-lease/\(Hex.fixed(queue.definition.id))"))
         let token = try await inCluster { () throws(ClientError) -> Ballot in
-            if action == .redrive { try await client.requireManagedQueues() }
             let untilMs = SystemClock.monotonicMs + sliceMs
             while SystemClock.monotonicMs < untilMs {
                 let answer = try await client.compareAndSet(lease, [], if: .absent, ttlMs: leaseMs)
@@ -215,8 +214,6 @@ struct QueueLetters {
     /// Each partition of the queue gets its messages in the commit that closes their letters.
     private mutating func redrive(_ letters: [Letter], of letterPartition: UInt32) async throws(QueueError) {
         let (queue, client) = (queue, client)
-        // Nodes of version 0.3.0 refuse that transaction. The messages then return first, so that a failure cannot lose them.
-        let isAtomic = await !client.features().lacking(.fourthRelease).contains { $0.role == .node }
         var policy = queue.definition.policy
         policy.protectDelays(from: queue.topic.configuration)
         let expiryMs = policy.copyExpiryMs(dueMs: client.router.nowMs)
@@ -232,13 +229,13 @@ struct QueueLetters {
             }
             for letter in letters { closed.close(letter.offset..<letter.offset + 1, in: letterPartition) }
             closed.count += UInt64(letters.count)
-            let closure = isAtomic ? LetterClosure(closed, replacing: version) : nil
+            let closure = LetterClosure(closed, replacing: version)
             try await client.router.queues.withEngine(of: queue.name, client: client) { engine throws(QueueError) in
                 guard engine.id == queue.definition.id else { throw .unknownQueue(queue.name) }
                 try await engine.redrive(messages, in: index, closing: closure)
             }
             count += letters.count
-            if isAtomic { try await readVersion() } else { try await save(counting: 0) }
+            try await readVersion()
         }
     }
 

@@ -1,16 +1,8 @@
 import QueueCore
 import Wire
 
-extension StoredFormat {
-    /// Version 4 of a state. Nodes read states in transactions, and to free an owned log.
-    static let rewoundQueues = StoredFormat(
-        "positions of queues after an unclean election", feature: .fifthRelease,
-        roles: [.node, .gateway, .tool, .agent])
-}
-
 /// The events after which offsets of a topic have meant other records: unclean elections and a restore.
 struct TopicPast: Sendable {
-    /// Empty while a connected process could not read the state of a queue that follows them.
     private(set) var cuts: [UInt32: LogCuts] = [:]
     /// The end of the restore; 0 without one, and unless the queue takes the receipts of earlier deliveries.
     private(set) var restoredMs: UInt64 = 0
@@ -36,7 +28,6 @@ struct TopicPast: Sendable {
             $0.epoch > 1 && known?.epochs?.dropFirst(Int($0.index)).first != $0.epoch
         }
         cuts.merge(try await Self.cuts(of: changed, in: topic.id, client: client)) { $1 }
-        if !cuts.isEmpty, (try? await client.require(.rewoundQueues)) == nil { (cuts, epochs) = ([:], nil) }
     }
 
     /// Has no entry for a partition without an unclean election.

@@ -9,6 +9,9 @@ extension StormoClient {
     /// A time after the versions of all writes that this client has seen.
     package var hybridTime: HybridTime { router.engine.clock.now() }
 
+    /// The same, or nil while the client has never known a ring, and so has only its host's clock.
+    package var timeForWriteIDs: HybridTime? { router.engine.hasMetRing.load(ordering: .relaxed) ? hybridTime : nil }
+
     /// Finds out what became of a plain overwrite that was confined to `window`, and makes it if it is missing.
     /// - Parameter begunBy: a time of the cluster at which the first attempt had been requested.
     package func retry(

@@ -3,7 +3,7 @@ import Wire
 import WireTransport
 
 /// The client's hybrid clock: stamps its requests and takes in the stamps of answers. It goes by the cluster's time, as round trips
-/// to the nodes measure it. Without one, as among nodes of earlier releases, it goes by this host's clock unless their stamps contradict it.
+/// to the nodes measure it. Before the first one it goes by this host's clock unless their stamps contradict it.
 final class ClientClock: Sendable {
     private struct State {
         var clock: HybridClock

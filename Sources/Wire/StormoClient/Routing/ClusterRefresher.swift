@@ -48,8 +48,9 @@ final class ClusterRefresher {
 
     /// Learns which nodes coordinate last.
     func askForDistantNodes() {
-        let able = engine.open.all.filter { $0.isGood && $0.refusal(of: .distantRequest) == nil }
-        guard let node = able.randomElement()?.nodeID else { return engine.open.set(distant: []) }
+        guard let node = engine.open.all.filter(\.isGood).randomElement()?.nodeID else {
+            return engine.open.set(distant: [])
+        }
         let timeoutMs = engine.configuration.operationTimeoutMs
         engine.send(
             Operation(

@@ -17,7 +17,7 @@ final class LostWriteSearch: @unchecked Sendable {
             if let write = LostWrite(message, sentAt: sentAt, driftMaxMs: driftMaxMs, leadMs: engine.clock.leadMs) {
                 self = .overwrite(write)
             } else if operation.isBounded,
-                let change = LostChange(message, to: node.id, features: node.features, sentAt: sentAt)
+                let change = LostChange(message, to: node, sentAt: sentAt)
             {
                 self = .change(change)
             } else {

@@ -161,7 +161,7 @@ final class NodeLink: ConnectionDelegate, @unchecked Sendable {
     }
 
     /// Whether overwrites are sent to it with a bound on their versions.
-    var takesBoundedWrites: Bool { !isPastBounds && connection?.features.contains(.boundedWrites) == true }
+    var takesBoundedWrites: Bool { !isPastBounds }
 
     /// Draws the consequences of a refusal for this operation and the next ones.
     func recordRefusal(_ code: ErrorCode, of operation: Operation) {
@@ -174,18 +174,9 @@ final class NodeLink: ConnectionDelegate, @unchecked Sendable {
     /// Lets the next request find out whether the node still refuses.
     func forgetRefusals() { (isAvoided, isPastBounds) = (false, false) }
 
-    /// Why the node is not asked something: it would end the connection over what it does not know.
-    func refusal(of message: Message) -> ClientError? {
-        guard connection?.features.contains(message.type.requiredFeature) == false else { return nil }
-        if case .transact = message {
-            return .refused(.upgradeRequired, "transactions are not available yet: upgrade node '\(name)' first")
-        }
-        return .refused(.invalid, "'\(name)' runs an older version, which does not know this")
-    }
-
-    /// Gives the node what this process has to add to traces; false when the node does not take it.
+    /// Gives the node what this process has to add to traces; false without a connection.
     func take(_ spans: SpanReporter) -> Bool {
-        guard let connection, connection.features.contains(.observation) else { return false }
+        guard let connection else { return false }
         let waiting = spans.take()
         guard !waiting.isEmpty else { return true }
         connection.send(.spans(Spans(spans: waiting)), requestID: .oneWay, answer: false)
@@ -346,5 +337,6 @@ extension TransportConfiguration {
             identity: PeerIdentity(
                 role: client.role, id: .none, name: client.name, incarnation: SystemClock.wallMs, address: ""))
         reconnectPauseMs = client.reconnectPauseMs
+        if !client.isPartOfCluster { versionMin = Handshake.clientVersion }
     }
 }

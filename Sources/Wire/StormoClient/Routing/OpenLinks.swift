@@ -61,7 +61,7 @@ struct OpenLinks {
 
     /// A node that can forward the operation and has not been tried in this round; nil when there is none.
     mutating func chooseForwarder(for operation: Operation) -> NodeLink? {
-        next(operation) { $0.connection?.features.contains(.forwarding) == true }
+        next(operation) { _ in true }
     }
 
     /// All clients must agree on the coordinator of a written key, so only an operation without a rival goes by this client's place.

@@ -68,7 +68,7 @@ final class Operation: @unchecked Sendable {
     /// The client's time right before a write was sent last, where lost ones are looked for.
     var sentAt = HybridTime.zero
     /// The node to which a conditional write was sent last, where lost ones are looked for.
-    private(set) var coordinator = (id: NodeID.none, features: ProtocolFeatures())
+    private(set) var coordinator = NodeID.none
     /// The versions that this node has announced for it.
     var announced: [Ballot] = []
     /// The search for the last attempt's outcome. A refusal from the node ends it.
@@ -163,7 +163,7 @@ final class Operation: @unchecked Sendable {
 
     func hasHalfOfItsTime(at now: NIODeadline) -> Bool { deadline - now >= .milliseconds(timeoutMs / 2) }
 
-    /// Why it must not be sent on a link with this stamp. A write with a window is never sent without the bound on its version.
+    /// Why it must not be sent on a link with this stamp.
     func refusal(on link: NodeLink, stamped time: HybridTime) -> ClientError? {
         // A bulk write waits only for nodes that respond. A hung one would turn its refusal into an unknown outcome.
         if let bulkStart, link.isSilent, case .overloaded? = lastError,
@@ -171,11 +171,10 @@ final class Operation: @unchecked Sendable {
         {
             return lastError
         }
-        guard let window else { return link.refusal(of: message) }
-        var isPossible =
-            window.contains(time) && (!isBounded || link.connection?.features.contains(.boundedWrites) == true)
+        guard let window else { return nil }
+        var isPossible = window.contains(time)
         if case .refused(.boundPassed, _)? = lastError { isPossible = false }
-        guard !isPossible else { return link.refusal(of: message) }
+        guard !isPossible else { return nil }
         return .refused(.boundPassed, "the write missed the window of its write id: send it with an Idempotency-Key")
     }
 
@@ -186,10 +185,8 @@ final class Operation: @unchecked Sendable {
         return hasBound || message.type == .produce ? FrameHeader.versionBoundMs : configuration.writeLifetimeMs
     }
 
-    /// Whether its frame has the flag `bounded` on a connection with these features.
-    func hasBoundFlag(on features: ProtocolFeatures) -> Bool {
-        isBounded && (isOnce || features.contains(.sixthRelease)) || declinesWait && features.contains(.eighthRelease)
-    }
+    /// Whether its frame has the flag `bounded`.
+    var hasBoundFlag: Bool { isBounded || declinesWait }
 
     /// Gives it its whole time again, after a wait that was not for a node.
     func restartTimeout() { deadline = .now() + .milliseconds(timeoutMs) }
@@ -206,7 +203,7 @@ final class Operation: @unchecked Sendable {
     /// Records what finding a lost write needs: when it is sent, and whether with a bound.
     func recordSent(to link: NodeLink, at time: HybridTime) {
         (sentAt, isBounded) = (time, window == nil ? mayBeBounded && link.takesBoundedWrites : isBounded)
-        coordinator = (link.nodeID ?? .none, link.connection?.features ?? [])
+        coordinator = link.nodeID ?? .none
         if !announced.isEmpty { announced = [] }
     }
 

@@ -13,7 +13,6 @@ final class Router: Sendable {
     let signals: QueueSignals
     let scheduledCounts = ScheduledCounts()
     let busyKeys = Mutex(BusyKeys())
-    let permits = FormatPermits()
     /// `node.grace` as a node has reported it, and when, by the monotonic clock.
     let grace = Mutex<(ms: UInt64, askedMs: UInt64)?>(nil)
     let executor: LoopExecutor

@@ -17,6 +17,7 @@ final class RouterEngine: @unchecked Sendable {
     let spans = SpanReporter()
     /// The cluster as last heard, for every thread.
     let cluster = Mutex<ClusterState?>(nil)
+    let hasMetRing = Atomic(false)
 
     private enum Lifecycle {
         case idle
@@ -204,7 +205,7 @@ final class RouterEngine: @unchecked Sendable {
         let message = target.map { .forward(Forward(operation.message, to: $0.id)) } ?? operation.message
         connection.send(
             message, requestID: id, answer: false, trace: operation.traced?.context,
-            isBounded: operation.hasBoundFlag(on: connection.features),
+            isBounded: operation.hasBoundFlag,
             stamp: (time, epoch))
         if !exchange(&connection.awaitsFlush, with: true) { unflushed.append(connection) }
     }
@@ -561,6 +562,7 @@ final class RouterEngine: @unchecked Sendable {
             if let link = open[state.answeredBy], !confirm(received.clusterID, of: link) { return }
             guard received.clusterID == clusterID, received.epoch >= epoch else { return }
             ring = KnownRing(received)
+            hasMetRing.store(true, ordering: .relaxed)
         } else if ring != nil {
             return
         }

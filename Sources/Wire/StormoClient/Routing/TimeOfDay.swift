@@ -17,10 +17,9 @@ extension StormoClient {
 
     /// Makes a node trust the clocks of the hosts at once. Returns its clocks afterwards.
     package func confirmClocks(at node: NodeID) async throws(ClientError) -> TimeReading {
-        var response = try await router.send(.confirmClocks, to: .node(node), safety: .repeatable)
-        // That response cannot show a negative lead. A node of an earlier release has none, and refuses this request.
-        if let exact = try? await router.send(.timeRequest, to: .node(node), safety: .repeatable) { response = exact }
-        guard let reading = TimeReading(response) else { throw Router.unexpectedAnswer }
+        _ = try await router.send(.confirmClocks, to: .node(node), safety: .repeatable)
+        guard case .timeReading(let reading) = try await router.send(.timeRequest, to: .node(node), safety: .repeatable)
+        else { throw Router.unexpectedAnswer }
         return reading
     }
 }
@@ -33,17 +32,17 @@ struct ClockProbe {
     private var sentMs: UInt64?
     private(set) var distance = LinkDistance()
 
-    /// Returns false if the node still owes a response, or runs an earlier release.
+    /// Returns false if the node still owes a response.
     mutating func send(on connection: Connection) -> Bool {
-        guard sentMs == nil, let request = connection.features.timeRequest else { return false }
+        guard sentMs == nil else { return false }
         sentMs = SystemClock.monotonicMs
-        connection.send(request, requestID: Self.requestID, answer: false)
+        connection.send(.timeRequest, requestID: Self.requestID, answer: false)
         return true
     }
 
     /// Returns false if the frame is not the response.
     mutating func receive(_ frame: Frame, correcting clock: ClientClock) -> Bool {
-        guard frame.header.requestID == Self.requestID, let reading = TimeReading(frame.message),
+        guard frame.header.requestID == Self.requestID, case .timeReading(let reading) = frame.message,
             let sentMs = sentMs.take()
         else { return false }
         clock.record(reading, sentMs: sentMs)

@@ -4,18 +4,12 @@ import Synchronization
 import Wire
 import WireTransport
 
-extension StoredFormat {
-    /// Cells with intents, which only nodes read. `require(.transactions)` costs nothing once it has succeeded.
-    package static let transactions = StoredFormat("transactions", feature: .transactions, roles: [.node])
-}
-
 extension StormoClient {
     /// Applies all of a transaction, or none of it. A failed check, increment or acknowledgement is a result with `failures`.
     ///
     /// - Parameter idempotencyKey: 1 to 255 bytes. For 24 hours the same transaction with the same key returns the first result, so
     ///   the client repeats a request whose response was lost, for up to `publishTimeoutMs`. A transaction without effects ignores it.
-    /// - Throws: `outcomeUnknown` if all or nothing was done. After any other error this call did nothing; `refused(.contended)` and
-    ///   `refused(.upgradeRequired)` may pass.
+    /// - Throws: `outcomeUnknown` if all or nothing was done. After any other error this call did nothing; `refused(.contended)` may pass.
     public func transact(
         _ transaction: Transaction, idempotencyKey: String? = nil
     ) async throws(ClientError) -> TransactionResult {

@@ -3,6 +3,7 @@ package enum SystemKeys: String, CaseIterable, Sendable {
     case slot = "txn/"
     case outcome = "txn-outcome/"
     case pendingOutcome = "txn-pending/"
+    /// Clusters that ran 0.3.0 to 0.8.0 hold it. Nothing reads it.
     case transactionsEnabled = "txn-enabled"
     case response = "idempotent/"
     case lock = "lock/"

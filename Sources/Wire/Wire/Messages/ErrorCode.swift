@@ -51,7 +51,7 @@ public enum ErrorCode: UInt16, Sendable, Hashable, CaseIterable {
     /// A bounded write could not get a version within its bound; it was not done and never will be: send it again
     /// without the bound.
     case boundPassed = 23
-    /// A process of the cluster cannot read the format that would be written; nothing was done.
+    /// Reserved; nodes do not send it.
     case upgradeRequired = 24
     /// Other writers kept changing or holding a transaction's keys; nothing was done.
     case contended = 25

@@ -119,8 +119,6 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
     case diskReport = 111
 
     // Time.
-    case clockRequest = 108
-    case clockReading = 109
     case confirmClocks = 110
 
     // Copies and comparisons between replicas.
@@ -172,8 +170,8 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
             .unpin, .fetchPin, .keySetRequest, .offsetRequest, .offsetAnswer, .elected, .subscribed,
             .signalRequest, .reconfigured, .logQuery, .logState, .batchQuery, .spaceReport, .ringRequest,
             .rangesTransferred, .done, .diskProbe, .diskProbed, .distanceReport, .distantRequest, .diskReport,
-            .clockRequest, .clockReading, .confirmClocks, .repairRequest, .repairStatus, .timeRequest, .ping,
-            .pong, .reachRequest, .aboutRequest, .eventsRequest, .historyRequest, .countRequest, .traceRequest:
+            .confirmClocks, .repairRequest, .repairStatus, .timeRequest, .ping, .pong, .reachRequest,
+            .aboutRequest, .eventsRequest, .historyRequest, .countRequest, .traceRequest:
             64
         case .hello, .challenge, .proof, .welcome, .error, .scanPin, .watchRequest, .hold, .electPrimary,
             .subscribe, .deleteIncarnation, .linkReport, .changeRing, .forgetMember, .distantNodes,

@@ -33,10 +33,8 @@ package struct LostChange: Sendable {
     }
 
     /// Nil for anything but a conditional write.
-    /// - Parameters:
-    ///   - features: those of the connection to the coordinator.
-    ///   - sentAt: the stamp of the request's frame.
-    package init?(_ message: Message, to coordinator: NodeID, features: ProtocolFeatures, sentAt: HybridTime) {
+    /// - Parameter sentAt: the stamp of the request's frame.
+    package init?(_ message: Message, to coordinator: NodeID, sentAt: HybridTime) {
         guard let request = message.keyWrite, request.change.isConditional else { return nil }
         key = request.key
         settledMs = sentAt.milliseconds + (RetryMutation.changeSettledBeforeBound.isOn ? 0 : FrameHeader.versionBoundMs)
@@ -44,7 +42,7 @@ package struct LostChange: Sendable {
             evidence = .name(named.name, notBefore: sentAt)
             return
         }
-        let followsStamp = features.contains(.sixthRelease) && Self.needsFreshBallot(request.change, of: key)
+        let followsStamp = Self.needsFreshBallot(request.change, of: key)
         evidence = .announcement(
             Announced(change: request.change, coordinator: coordinator, sentAt: sentAt, followsStamp: followsStamp))
     }
@@ -68,7 +66,7 @@ package struct LostChange: Sendable {
     /// Judges the result of the read.
     /// - Parameter mayBeForgotten: whether nodes may have collected a tombstone that followed the write.
     package func verdict(_ cell: Cell?, announced: [Ballot] = [], mayBeForgotten: Bool = false) -> Verdict {
-        // An earlier release commits nothing for an empty key, so the coordinator's own copy may still surface.
+        // A read that has committed nothing proves nothing: the coordinator's own copy may still surface.
         guard let cell else { return RetryMutation.emptyKeyUnfenced.isOn ? .missing : .unknown }
         let isOwn: (Ballot) -> Bool =
             switch evidence {

@@ -113,6 +113,6 @@ package enum CoreCounter: String, CounterName {
 }
 
 extension NodeStatistics {
-    /// Nil if the node does not report the counter, as one of an earlier release.
+    /// Nil if the node does not report the counter.
     package subscript(counter: CoreCounter) -> UInt64? { self[counter.name] }
 }

@@ -1,6 +1,8 @@
 extension Statistic {
     package static let ringEpoch = Statistic("ring_epoch", "Number of the ring in force.")
     package static let graceMs = Statistic("grace_ms", "How long the node remembers deleted keys (`node.grace`).")
+    package static let refusesGatewayVersion = Statistic(
+        "refuses_gateway_version", "1 while a gateway of another protocol version tries to connect.")
     package static let ringJoint = Statistic("ring_joint", "1 while the ring changes.")
     package static let transferRangesTotal = Statistic(
         "transfer_ranges_total", "Ranges that the node copies for a change of the ring.")

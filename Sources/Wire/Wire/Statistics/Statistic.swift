@@ -32,6 +32,6 @@ package struct Statistic: Sendable {
 }
 
 extension NodeStatistics {
-    /// Nil if the node does not report the statistic, as one of an earlier release.
+    /// Nil if the node does not report the statistic.
     package subscript(statistic: Statistic) -> UInt64? { self[statistic.name] }
 }

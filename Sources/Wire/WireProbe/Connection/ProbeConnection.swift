@@ -15,8 +15,6 @@ package struct ProbeConnection: Sendable {
 
     /// Who answers.
     package let peer: PeerIdentity
-    /// What both sides know.
-    package let features: ProtocolFeatures
     /// How long the connection and its handshake took, in microseconds.
     package let openedAfterUs: UInt64
     private let link: ProbeLink
@@ -34,7 +32,7 @@ package struct ProbeConnection: Sendable {
         do {
             return try await connecting.map { connection in
                 ProbeConnection(
-                    peer: connection.peer, features: connection.features,
+                    peer: connection.peer,
                     openedAfterUs: (SystemClock.monotonicNs - startNs) / 1_000, link: link)
             }.get()
         } catch let error as TransportError { throw error } catch {

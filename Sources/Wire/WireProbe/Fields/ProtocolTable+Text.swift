@@ -2,7 +2,7 @@ extension ProtocolTable {
     /// `proto-spec/messages.json` without its words for people.
     // generated: table
     static let text = #"""
-        {"version":1,
+        {"version":2,
         "bodies":[
         {"name":"small","value":64},
         {"name":"short","value":4096},
@@ -238,9 +238,7 @@ extension ProtocolTable {
         {"number":91,"name":"distantRequest","from":"client","answers":["distantNodes"],"body":"small"},
         {"number":92,"name":"distantNodes","body":"short","fields":[{"name":"nodes","type":"nodeID","list":128}]},
         {"number":111,"name":"diskReport","from":"node","between":"nodes","body":"small","fields":[{"name":"sync_us","type":"u32"},{"name":"trailing","type":"bool"}]},
-        {"number":108,"name":"clockRequest","from":"client, node","answers":["clockReading"],"body":"small"},
-        {"number":109,"name":"clockReading","body":"small","fields":[{"name":"host_ms","type":"clock"},{"name":"time_ms","type":"clock"},{"name":"decided_ms","type":"clock"},{"name":"decided_lead_ms","type":"u64"},{"name":"floor_ms","type":"clock"},{"name":"is_floor_agreed","type":"bool"}]},
-        {"number":110,"name":"confirmClocks","from":"client","answers":["clockReading"],"body":"small"},
+        {"number":110,"name":"confirmClocks","from":"client","answers":["done"],"body":"small"},
         {"number":112,"name":"rangeRequest","from":"new owner","answers":["rangePage"],"between":"nodes","body":"short","fields":[{"name":"range","type":"range"},{"name":"after","type":"key","optional":true},{"name":"limit","type":"u32","min":1,"max":1000}]},
         {"number":113,"name":"rangePage","body":"full","fields":[{"name":"items","type":"register","list":1000},{"name":"has_more","type":"bool"}]},
         {"number":114,"name":"treeRequest","from":"replica","answers":["tree"],"between":"nodes","body":"short","fields":[{"name":"range","type":"range"},{"name":"leaves","type":"u16","min":1,"max":1024}]},

@@ -4,7 +4,7 @@ extension Message {
     /// Whether an observer may send it: it changes nothing, and its response has no user's key, record or credential.
     var isOpenToObservers: Bool {
         switch self {
-        case .clusterRequest, .statsRequest, .peersRequest, .featuresRequest, .clockRequest, .ping, .reachRequest,
+        case .clusterRequest, .statsRequest, .peersRequest, .featuresRequest, .ping, .reachRequest,
             .aboutRequest, .eventsRequest, .historyRequest, .traceRequest, .describeTopics, .offsetRequest,
             .extentsRequest, .topicCopiesRequest, .queueCopiesRequest, .distantRequest:
             true

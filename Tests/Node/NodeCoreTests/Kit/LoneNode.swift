@@ -10,8 +10,6 @@ struct LoneNode {
     private(set) var nowMs: UInt64 = 1_000_000
     /// What it has sent to its peers and not been asked about yet.
     var sent: [(to: NodeID, request: RequestID, message: Message)] = []
-    /// How many progress marks it has sent; they are not among `sent`.
-    private(set) var marksSent = 0
     /// The loads that it has started.
     var loads: [LoadID] = []
     /// What its clients have heard.
@@ -22,8 +20,7 @@ struct LoneNode {
 
     /// Node 1 with its peers connected. `facts` are found on its disk beside the ring.
     init(
-        limits: CoreLimits = CoreLimits(), facts: [(NodeFact, [UInt8])] = [], hasRing: Bool = true,
-        peersAreOlder: Bool = false
+        limits: CoreLimits = CoreLimits(), facts: [(NodeFact, [UInt8])] = [], hasRing: Bool = true
     ) {
         let identity = PeerIdentity(role: .node, id: NodeID(1), name: "n1", incarnation: 1, address: "n1:1")
         let ring = Ring(
@@ -42,9 +39,8 @@ struct LoneNode {
             time: NodeTime(wallMs: nowMs + Self.wallOffsetMs, monotonicMs: nowMs), randomSeed: 1)
         input(.member(MemberInfo(identity: identity, state: .alive)))
         for peer in Self.peers {
-            if peersAreOlder { input(.peerFeatures(peer, [])) }
             input(.peerUp(peer))
-            if !peersAreOlder { message(from: peer, .marks(Marks(own: nil, yours: nil))) }
+            message(from: peer, .marks(Marks(own: nil, yours: nil)))
         }
     }
 
@@ -58,7 +54,7 @@ struct LoneNode {
         node.takeOutputs(into: &outputs)
         for output in outputs {
             switch output {
-            case .send(_, _, .marks): marksSent += 1
+            case .send(_, _, .marks): break
             case .send(let to, let request, let message): sent.append((to, request, message))
             case .reply(_, let request, let message): answers.append((request, message))
             case .load(let id, _): loads.append(id)

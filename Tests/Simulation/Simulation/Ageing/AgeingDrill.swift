@@ -12,7 +12,7 @@ struct AgeingDrill {
     func evictProducers() -> String? {
         var (limits, dice) = (limits, Dice(seed: seed, 0))
         (limits.memory.producerBytesMax, limits.partitions.topicReviewMs) = (1_600, 500)
-        let scene = TransactionCluster.current(seed: seed, limits: limits)
+        let scene = TransactionCluster(seed: seed, limits: limits)
         let (cluster, busy) = (scene.cluster, scene.partition)
         cluster.skipsIdleTicks = true
         guard let quiet = scene.createTopic("quiet", partitions: 1).first else { return "a topic is refused" }
@@ -44,7 +44,7 @@ struct AgeingDrill {
         var (limits, dice) = (limits, Dice(seed: seed, 0))
         (limits.partitions.compactionBytesMin, limits.partitions.emptiedBatchAgeMs) = (1, 2_000)
         (limits.partitions.topicReviewMs, limits.partitions.followerReviewMs) = (200, 200)
-        let scene = TransactionCluster.current(seed: seed, limits: limits)
+        let scene = TransactionCluster(seed: seed, limits: limits)
         let cluster = scene.cluster
         guard let id = scene.createTopic("states", partitions: 1, cleanup: .compact).first else {
             return "a topic is refused"
@@ -73,7 +73,6 @@ struct AgeingDrill {
         var (limits, dice) = (limits, Dice(seed: seed, 0))
         limits.replica.omittedRegistersMax = dice.pick(40...400)
         let scene = TransactionCluster(nodes: dice.pick(3...5), seed: seed, limits: limits)
-        scene.cluster.features = .known
         var live: [Key] = []
         for key in keys(300) {
             let isLive = dice.chance(0.03)
@@ -100,7 +99,7 @@ struct AgeingDrill {
     func listDeletionOfMinority() -> String? {
         var limits = limits
         limits.repair.repairIntervalMs = 0
-        let scene = TransactionCluster.current(seed: seed, limits: limits)
+        let scene = TransactionCluster(seed: seed, limits: limits)
         let (cluster, key) = (scene.cluster, Key("k/z"))
         for dead in keys(60) { _ = scene.ask(.delete(dead)) }
         for (node, content) in [(2, Cell.Content.value([1])), (0, .tombstone)] {

@@ -36,16 +36,16 @@ extension ClusterDrill {
             ? nil : "the tombstones outlive the logs"
     }
 
-    /// Promises are stored beside older nodes, and their rows stay until the upgrade.
+    /// The replicas have stored the promise of an absent key, as they do while their table of promises is full.
     func collectStoredPromise() -> String? {
-        let limits = collectingLimits
+        var limits = collectingLimits
+        limits.replica.unstoredPromisesMax = 0
         let scene = TransactionCluster(seed: seed, limits: limits)
         let cluster = scene.cluster
         _ = scene.ask(.readRequest(ReadRequest(key: key, consistency: .serial)))
-        cluster.run(forMs: 2 * limits.graceMs)
         let promised = cluster.stores[0].durableRegister(key).promised
-        guard promised != .zero else { return "a promise is dropped beside an older node" }
-        cluster.features = .known
+        guard promised != .zero else { return "the promise was not stored" }
+        cluster.run(forMs: 2 * limits.graceMs)
         guard cluster.run(forMs: 5_000, until: { cluster.stores.allSatisfy { $0.registers[key] == nil } }) else {
             return "a promise without a cell stays"
         }

@@ -56,8 +56,6 @@ package final class VirtualCluster {
     package var reportsTheDead = true
     /// Whether idle nodes get only the ticks that they ask for, as in production.
     package var skipsIdleTicks = false
-    /// The features that the nodes know each other to have.
-    package var features: ProtocolFeatures? { didSet { virtualNodes.indices.forEach(announceFeatures) } }
     /// What each node's place adds to its round trips. Nodes measure them only once one is set.
     var roundTripsMs: [Int: UInt64] = [:]
     /// The time between two measurements of a link, which is a multiple of a tick.
@@ -363,19 +361,11 @@ package final class VirtualCluster {
         virtual.replaceCore(by: core)
         observer?.happened(.started(index))
         perform(index, after: .start)
-        announceFeatures(to: index)
         for (other, peer) in virtualNodes.enumerated() where peer.run > 0 && (reportsTheDead || peer.isUp) {
             input(index, .member(MemberInfo(identity: peer.identity, state: peer.isUp ? .alive : .dead)))
             connect(other, index)
         }
         announce(index, .alive)
-    }
-
-    private func announceFeatures(to index: Int) {
-        guard let features, virtualNodes[index].isUp else { return }
-        for other in virtualNodes.indices where other != index {
-            input(index, .peerFeatures(other.nodeID, features))
-        }
     }
 
     private func notice(_ index: Int, _ arrival: NodeInput) {

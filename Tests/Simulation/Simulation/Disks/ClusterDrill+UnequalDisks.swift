@@ -4,7 +4,7 @@ import Wire
 /// One disk is slower than the others, which must cost neither speed, nor copies, nor availability.
 extension ClusterDrill {
     func publishBesideSlowerDisk() -> String? {
-        let scene = TransactionCluster.current(seed: seed)
+        let scene = TransactionCluster(seed: seed)
         // The topic would take a single copy, so only the rule for trailing followers keeps a majority.
         let lax = TopicConfiguration(partitions: 1, minInSync: 1)
         _ = scene.ask(.alterTopic(CreateTopic(name: "t", configuration: lax)))
@@ -22,7 +22,7 @@ extension ClusterDrill {
     }
 
     func slowAllDisks() -> String? {
-        let scene = TransactionCluster.current(seed: seed)
+        let scene = TransactionCluster(seed: seed)
         scene.publishSteadily(forMs: 1_500)
         for node in 0..<3 { scene.cluster.setSync(of: node, toMs: 30) }
         scene.publishSteadily(forMs: 7_000)
@@ -31,15 +31,6 @@ extension ClusterDrill {
 }
 
 extension TransactionCluster {
-    /// A cluster whose nodes know each other to have every feature.
-    static func current(nodes: Int = 3, seed: UInt64 = 1, limits: CoreLimits = CoreLimits(), zones: Int = 1)
-        -> TransactionCluster
-    {
-        let scene = TransactionCluster(nodes: nodes, members: 3, seed: seed, limits: limits, zones: zones)
-        scene.cluster.features = .known
-        return scene
-    }
-
     /// The milliseconds that a transaction with a record takes; `.max` if it fails.
     func timeToPublish(at node: Int = 0) -> UInt64 {
         let beganMs = cluster.nowMs

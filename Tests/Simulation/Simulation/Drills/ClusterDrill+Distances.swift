@@ -9,7 +9,7 @@ extension ClusterDrill {
     private var near: Int { (far + 1 + Int(variant / 3 % 2)) % 3 }
 
     func publishBesideDistantSite() -> String? {
-        let scene = TransactionCluster.current(seed: seed, zones: 3)
+        let scene = TransactionCluster(seed: seed, zones: 3)
         scene.cluster.setRoundTrips(of: far, toMs: Self.farMs)
         scene.cluster.run(forMs: 12_000)
         // A node's first transaction also reads its slot and stores the cluster's marker.
@@ -24,7 +24,7 @@ extension ClusterDrill {
 
     /// A near client changes a key without a pause. The distant one first insists, and then leaves each of its turns unused.
     func competeFromDistantSite() -> String? {
-        let scene = TransactionCluster.current(seed: seed, zones: 3)
+        let scene = TransactionCluster(seed: seed, zones: 3)
         scene.cluster.setRoundTrips(of: far, toMs: Self.farMs)
         scene.cluster.run(forMs: 12_000)
         var writers = [1_000, 1_001].map { CompetingWriter(client: $0, key: key, node: near) }
@@ -49,7 +49,7 @@ extension ClusterDrill {
     /// The near nodes share a zone, or nobody has said where they stand.
     func publishFromOneSite() -> String? {
         let isLabelled = variant % 2 == 0
-        let scene = TransactionCluster.current(seed: seed, zones: isLabelled ? 2 : 1)
+        let scene = TransactionCluster(seed: seed, zones: isLabelled ? 2 : 1)
         // Of three nodes in two zones, the second is alone in its zone.
         let (near, far) = (0, 1)
         scene.cluster.setRoundTrips(of: far, toMs: Self.farMs)
@@ -64,7 +64,7 @@ extension ClusterDrill {
     func varyDistances() -> String? {
         var limits = CoreLimits()
         limits.distance.returnMs = 20_000
-        let scene = TransactionCluster.current(seed: seed, limits: limits, zones: 3)
+        let scene = TransactionCluster(seed: seed, limits: limits, zones: 3)
         scene.cluster.skipsIdleTicks = true
         func changes(afterMs milliseconds: UInt64) -> Int {
             scene.cluster.run(forMs: milliseconds)

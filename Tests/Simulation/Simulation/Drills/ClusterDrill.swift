@@ -6,7 +6,7 @@ struct ClusterDrill {
     enum Kind: CaseIterable {
         case absentReplicas, oldPromises, evictedProducers, deadKeys, minorityDeletions, leftovers, gaps
         case unequalDisks, equalDisks
-        case movedPromises, olderOwners
+        case movedPromises, movedPromisesOfFive
         case distantSite, twoSites, varyingDistances
     }
 
@@ -40,8 +40,8 @@ struct ClusterDrill {
         case .gaps: ageing.returnWithinGap()
         case .unequalDisks: publishBesideSlowerDisk()
         case .equalDisks: slowAllDisks()
-        case .movedPromises: moveUnstoredPromise()
-        case .olderOwners: addOlderOwner()
+        case .movedPromises: moveUnstoredPromise(replicas: 3)
+        case .movedPromisesOfFive: moveUnstoredPromise(replicas: 5)
         case .distantSite: publishBesideDistantSite() ?? competeFromDistantSite()
         case .twoSites: publishFromOneSite()
         case .varyingDistances: varyDistances()

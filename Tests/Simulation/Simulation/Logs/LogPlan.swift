@@ -54,7 +54,7 @@ struct LogPlan: Sendable {
     var consumers: [Consumer] = []
 
     var faults: [LogFault] = []
-    /// Whether nodes scrub often and repair single batches. Otherwise they replace whole logs, as they do among older versions.
+    /// Whether nodes scrub often, and batches rot.
     var hasBitRot = false
 
     /// The topic of each partition, and its index there.

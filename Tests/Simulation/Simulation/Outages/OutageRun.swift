@@ -42,7 +42,6 @@ final class OutageRun {
         let count = dice.pick(5...12)
         scene = TransactionCluster(nodes: count, seed: seed, limits: limits, zones: dice.chance(0.3) ? 3 : 1)
         outage = Outage(nodes: count, isSingleStop: Outage.isSingleStop(seed: seed), &dice)
-        scene.cluster.features = .known
         scene.cluster.skipsIdleTicks = true
     }
 

@@ -13,7 +13,7 @@ final class SiteRun {
     private let lost: [Int]
     private let kept: [Int]
     private let spares: [Int]
-    /// Whether nodes of the previous release found the ring.
+    /// Whether the ring was laid out before 0.8.0, without regard to the loss of a zone.
     private let isUpgraded: Bool
     private var topics: [TopicInfo] = []
     /// The keys whose puts, and the partitions whose records, were confirmed.
@@ -40,12 +40,32 @@ final class SiteRun {
         var limits = CoreLimits()
         (limits.virtualNodes, limits.replicationFactor, limits.topics.balanceIntervalMs) = (4, replicas, 500)
         isUpgraded = dice.chance(0.4)
-        scene = TransactionCluster(
-            VirtualCluster(
-                zones: zones + lost.map { _ in lostZone }, initialMembers: count, seed: seed, limits: limits),
-            features: isUpgraded ? ProtocolFeatures.known.subtracting(.eighthRelease) : .known)
+        let cluster = VirtualCluster(
+            zones: zones + lost.map { _ in lostZone }, initialMembers: count, seed: seed, limits: limits)
+        if isUpgraded { Self.storeRingByHosts(on: 0..<count, of: cluster) }
+        scene = TransactionCluster(cluster)
         scene.cluster.skipsIdleTicks = true
         (self.dice, self.replicas) = (dice, replicas)
+    }
+
+    private static func storeRingByHosts(on nodes: Range<Int>, of cluster: VirtualCluster) {
+        let members = cluster.virtualNodes[nodes].map(\.identity).map {
+            RingMember(
+                id: $0.id, name: $0.name, address: $0.address, zone: $0.zone, virtualNodes: cluster.limits.virtualNodes)
+        }
+        let layout = RingLayout(spreading: members, replicationFactor: cluster.limits.replicationFactor, by: .hosts)
+        var writer = ByteWriter()
+        Ring(
+            clusterID: ClusterID(high: 1, low: 1), epoch: Epoch(1), layout: layout,
+            acceptors: layout.acceptors(by: .zones)
+        )
+        .encode(into: &writer)
+        for node in nodes {
+            cluster.crash(node)
+            _ = cluster.stores[node].apply(.fact(.ring, writer.bytes))
+            _ = cluster.stores[node].sync()
+        }
+        for node in nodes { cluster.restart(node) }
     }
 
     func run() -> RunResult {
@@ -55,14 +75,9 @@ final class SiteRun {
 
     private var ring: Ring? { cluster.nodes[kept[0]]?.ring }
 
-    /// An operator follows the advice for a ring of the previous release. Zones that were safe must keep their keys.
+    /// An operator follows the advice for a ring from before 0.8.0. Zones that were safe must keep their keys.
     private func upgrade() -> Failure? {
-        guard isUpgraded, let before = ring else { return nil }
-        guard before.layout.follows(.hosts) else {
-            return Failure(check: "upgrade", detail: "zones are split while older nodes run")
-        }
-        cluster.features = .known
-        guard before.isOutdated else { return nil }
+        guard isUpgraded, ring?.isOutdated == true else { return nil }
         return change(.replicationFactor(replicas), check: "upgrade")
     }
 

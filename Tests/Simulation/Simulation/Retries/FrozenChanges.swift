@@ -85,7 +85,7 @@ final class FrozenChanges {
             if case .error(let error)? = response, error.code == .boundPassed { conclude(.missing) }
         }
         let (request, id) = (run.lastRequest, run.cluster.virtualNodes[node].identity.id)
-        guard let change = LostChange(message, to: id, features: .known, sentAt: HybridTime(milliseconds: nowMs)) else {
+        guard let change = LostChange(message, to: id, sentAt: HybridTime(milliseconds: nowMs)) else {
             preconditionFailure("a compare-and-set is conditional")
         }
         run.after(ms: change.settledMs + 1 - nowMs) { [self] in

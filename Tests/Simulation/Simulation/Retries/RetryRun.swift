@@ -29,7 +29,6 @@ final class RetryRun {
         (limits.virtualNodes, limits.graceMs, limits.operationAgeMaxMs) = (4, 7_000, 2_500)
         (limits.repair.repairIntervalMs, limits.repair.hintAgeMaxMs, limits.ballotCeilingLeadMs) = (1_000, 3_000, 500)
         scene = TransactionCluster(nodes: 4, members: 3, seed: seed, limits: limits)
-        scene.cluster.features = .known
         (scene.cluster.skipsIdleTicks, scene.cluster.isTracing) = (true, isTracing)
     }
 

@@ -73,7 +73,6 @@ package final class Simulator: ClusterObserver, ClusterDriver {
             count: scenario.allNodes, initialMembers: scenario.nodes, seed: network.number(), limits: scenario.limits,
             zones: scenario.zones, uncompactedNode: scenario.logs?.hasBitRot == true ? 1 : nil)
         cluster.isTracing = isTracing
-        cluster.features = .known
         cluster.tracesDetails = true
         cluster.batchesFrames = scenario.batchesFrames
         cluster.skipsIdleTicks = scenario.limits.idleTickMs > 0

@@ -42,7 +42,6 @@ extension Scenario {
         case .node(.trailingLeavesOneZone): clusterDrill == .twoSites
         case .node(.distantWithoutComparing), .node(.distantNodeReturnsAtOnce): clusterDrill == .varyingDistances
         case .node(.copyWithoutFloor): clusterDrill == .movedPromises
-        case .node(.olderNodeCopiesWithoutFloor): clusterDrill == .olderOwners
         case .link(.levelsOntoDeadNode): Outage.isSingleStop(seed: seed)
         case .transaction(let mutation): transactions.map { suits(mutation, $0) } ?? false
         default: true
@@ -52,7 +51,7 @@ extension Scenario {
     private func suits(_ mutation: TransactionMutation, _ script: TransactionScript) -> Bool {
         switch mutation {
         case .youngerNeverYields, .retryHoldsNoReads, .readWaitsForRelease, .collectorDropsIntent, .hintIgnoresIntent,
-            .enabledBeforeAllUpgraded, .validationIgnoresExpiry, .validationStartsEarly, .readReportsPlannedExpiry,
+            .validationIgnoresExpiry, .validationStartsEarly, .readReportsPlannedExpiry,
             .plannedCellWithoutBase,
             .readSkipsUndecided, .readIgnoresBase, .releaseWithoutCommit, .searchStartsAtLogEnd,
             .foundBatchAnsweredEarly,

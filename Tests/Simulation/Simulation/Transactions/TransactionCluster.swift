@@ -11,14 +11,13 @@ package final class TransactionCluster {
         nodes: Int = 3, members: Int? = nil, seed: UInt64 = 1, limits: CoreLimits = CoreLimits(), zones: Int = 1
     ) {
         let cluster = VirtualCluster(count: nodes, initialMembers: members, seed: seed, limits: limits, zones: zones)
-        self.init(cluster, features: .known)
+        self.init(cluster)
     }
 
     /// The nodes of `cluster` have just started.
-    init(_ cluster: VirtualCluster, features: ProtocolFeatures) {
+    init(_ cluster: VirtualCluster) {
         self.cluster = cluster
         InvariantMonitor.current?.watch(cluster)
-        cluster.features = features
         cluster.run(forMs: 5_000) { cluster.virtualNodes.allSatisfy { $0.node?.ring != nil } }
         let topic = CreateTopic(name: "t", configuration: TopicConfiguration(partitions: 1))
         if case .topics(let made)? = ask(.createTopic(topic)), let id = made.topics.first?.id {

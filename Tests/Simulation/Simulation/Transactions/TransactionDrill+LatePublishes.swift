@@ -5,7 +5,7 @@ extension TransactionDrill {
     /// Another node finishes a plan, and retention deletes its batch. Then the frozen coordinator wakes, or its delayed frame arrives.
     /// Gossip never reports the freeze, so on some seeds the key's release keeps failing meanwhile.
     func publishAfterTrim(isFrozen: Bool) -> String? {
-        let scene = TransactionCluster.current(seed: seed)
+        let scene = TransactionCluster(seed: seed)
         let (cluster, absenceMs) = (scene.cluster, UInt64(25_000))
         let brief = TopicConfiguration(partitions: 1, retentionMs: 1)
         _ = scene.ask(.alterTopic(CreateTopic(name: "t", configuration: brief)))

@@ -4,7 +4,7 @@ import Wire
 /// A script for a rule that random faults hide or hardly reach: progress on a healthy cluster, and races of many steps.
 struct TransactionDrill {
     enum Kind: CaseIterable {
-        case deadlocks, starvation, longHolds, lateHints, olderNodes
+        case deadlocks, starvation, longHolds, lateHints, unmetMembers
         case slowReads, slowCommits, abortedCommits, lostCommits, plannedExpiry, slowOverwrites, lostOverwrites,
             repeatedHolds, lostTails
         case sickPartitions, deferredBatches, lateDeferrals, replacedPrimaries, twoFullDisks, cancellations,
@@ -32,7 +32,7 @@ struct TransactionDrill {
         case .starvation: readAmongWriters()
         case .longHolds: holdBeyondGrace()
         case .lateHints: deliverHintToHeldKey()
-        case .olderNodes: meetOlderNode()
+        case .unmetMembers: commitBesideUnmetMember()
         case .slowReads: expireBetweenReads()
         case .slowCommits: delayCommit(byMs: 300, isMet: true)
         case .abortedCommits: delayCommit(byMs: 1_400, isMet: true)
@@ -121,12 +121,13 @@ struct TransactionDrill {
         return scene.number(of: keys[0]) == 1 ? nil : "an earlier write has replaced a committed one"
     }
 
-    private func meetOlderNode() -> String? {
+    /// The cluster's first transaction goes to a node that has restarted while another member is down.
+    private func commitBesideUnmetMember() -> String? {
         let scene = TransactionCluster(seed: seed)
-        for node in 0..<2 { scene.cluster.input(node, .peerFeatures(2.nodeID, [.rollback])) }
-        guard case .error(let error)? = scene.ask(.transact(scene.increment(keys))), error.code == .upgradeRequired
-        else { return "a transaction ran beside an older node" }
-        scene.cluster.features = [.rollback, .transactions]
-        return scene.ask(.transact(scene.increment(keys)))?.transacted == nil ? "the upgrade does not end" : nil
+        for node in [2, 0] { scene.cluster.crash(node) }
+        scene.cluster.announce(2, .dead)
+        scene.cluster.restart(0)
+        scene.cluster.run(forMs: 1_000)
+        return scene.ask(.transact(scene.increment(keys)))?.transacted == nil ? "a majority commits nothing" : nil
     }
 }

@@ -80,7 +80,6 @@ struct Importer: Sendable {
     {
         guard let first = file.parts.first else { throw ImportError.noReadings }
         guard file.parts.count <= Self.floorsMax else { throw ImportError.tooManyFloors(file.parts.count) }
-        if file.overrides { try await catalog.cluster.require(.corrections) }
         let digest = try await Self.digest(of: file)
         let candidates: [ImportDocument]
         if let id {

@@ -2,8 +2,8 @@
 
 /// Makes a node keep its present keys and logs readable, and pause: it acknowledges no later change until
 /// `keepPin`. The pins of nodes that pause together form a consistent cut. The node drops the pin if `keepPin`
-/// does not follow within 800 ms, and when the connection closes. All messages of this group need the feature
-/// `backupPins`.
+/// does not follow within 800 ms, and when the connection closes. A connection of version 1 gets
+/// `wrongVersion`.
 public struct PinRequest: Hashable, Sendable {
     /// A random number that names the pin.
     public var id: UInt64

@@ -170,8 +170,7 @@ extension PeerReport {
     }
 }
 
-/// The features of the answering node, of the members that it has met since its start, and of its connected
-/// clients.
+/// Every member of the ring, with all bits that a node confirms.
 public struct FeatureReport: Hashable, Sendable {
     /// Each once.
     public var processes: [Process]
@@ -192,7 +191,7 @@ public struct FeatureReport: Hashable, Sendable {
 }
 
 extension FeatureReport {
-    /// A process, with the features that it shares with the answering node.
+    /// A member of the ring.
     public struct Process: Hashable, Sendable {
         public var role: Role
         /// Its id; 0 for a process that holds no data.

@@ -287,7 +287,7 @@ public struct WatchAnswer: Hashable, Sendable {
     }
 }
 
-/// A conditional put or deletion whose version names its call (frame.md). Needs the feature `eighthRelease`.
+/// A conditional put or deletion whose version names its call (frame.md).
 public struct NamedWrite: Hashable, Sendable {
     public var key: Key
     /// Even, and not 0.
@@ -315,7 +315,7 @@ public struct NamedWrite: Hashable, Sendable {
 
 /// Changes the keys that a node watches for a session. The node reports the present state of each added key
 /// that has one. After `overloaded` the removals have taken effect, and the session goes on without the
-/// additions. Needs the feature `eighthRelease`.
+/// additions.
 public struct ChangeKeySet: Hashable, Sendable {
     /// Chosen at random by the client.
     public var session: UInt64
@@ -351,7 +351,7 @@ public struct ChangeKeySet: Hashable, Sendable {
 }
 
 /// Waits for new states of a session's keys. The response's position resumes nothing: after any failure the
-/// client opens another session. A session ends 10 s after its last request. Needs the feature `eighthRelease`.
+/// client opens another session. A session ends 10 s after its last request.
 public struct KeySetRequest: Hashable, Sendable {
     public var session: UInt64
     /// The session's earlier requests for states; a wrong number is `invalid`.

@@ -1,7 +1,6 @@
 // Generated from proto-spec/messages.json by proto-spec/generate.py. Do not edit.
 
-/// Asks which of these partitions the node serves as their primary. It answers from memory. Needs the feature
-/// `fourthRelease`.
+/// Asks which of these partitions the node serves as their primary. It answers from memory.
 public struct ExtentsRequest: Hashable, Sendable {
     public var partitions: [PartitionID]
 
@@ -66,7 +65,7 @@ public struct ServedLog: Hashable, Sendable {
 }
 
 /// Asks for a page of the node's own copies of the topics' registers, without values and with tombstones. It
-/// serves to name topics while a scan finds no quorum. Needs the feature `seventhRelease`.
+/// serves to name topics while a scan finds no quorum.
 public struct TopicCopiesRequest: Hashable, Sendable {
     /// The `resume_after` of the previous page; empty at first.
     public var after: [UInt8]
@@ -84,7 +83,7 @@ public struct TopicCopiesRequest: Hashable, Sendable {
     }
 }
 
-/// Is like `topicCopiesRequest`, for the registers of queues. Needs the feature `eighthRelease`.
+/// Is like `topicCopiesRequest`, for the registers of queues.
 public struct QueueCopiesRequest: Hashable, Sendable {
     /// The `resume_after` of the previous page; empty at first.
     public var after: [UInt8]

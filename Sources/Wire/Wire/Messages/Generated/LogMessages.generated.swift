@@ -152,7 +152,7 @@ public struct Reconfigured: Hashable, Sendable {
     }
 }
 
-/// Asks a member of the in-sync set where its log ends. One-way; needs the feature `rollback`.
+/// Asks a member of the in-sync set where its log ends. One-way.
 public struct LogQuery: Hashable, Sendable {
     public var partition: PartitionID
     /// Repeated in the response, so that the candidate ignores responses to earlier queries.
@@ -217,8 +217,8 @@ public struct LogState: Hashable, Sendable {
     }
 }
 
-/// Asks for copies of batches that are damaged in the sender's log. One-way; needs the feature `batchRepair`. A
-/// node without a log of the partition ignores it.
+/// Asks for copies of batches that are damaged in the sender's log. One-way. A node without a log of the
+/// partition ignores it.
 public struct BatchQuery: Hashable, Sendable {
     public var partition: PartitionID
     /// The first damaged offset.
@@ -285,7 +285,7 @@ public struct BatchCopies: Hashable, Sendable {
 }
 
 /// One-way, repeated while the sender is short of disk space: its peers then refuse the writes that would need
-/// it. Needs the feature `fourthRelease`.
+/// it.
 public struct SpaceReport: Hashable, Sendable {
     /// Whether the sender's disk is full or has failed.
     public var isReadOnly: Bool
@@ -309,7 +309,7 @@ public struct SpaceReport: Hashable, Sendable {
 }
 
 /// One-way, once a second while the sender has no connection to a living node, and when that changes: its peers
-/// then choose primaries that reach enough replicas. Needs the feature `seventhRelease`.
+/// then choose primaries that reach enough replicas.
 public struct LinkReport: Hashable, Sendable {
     /// The living nodes that the sender has no connection to.
     public var unreached: [NodeID]

@@ -24,10 +24,9 @@ public enum Message: Hashable, Sendable {
     case peersRequest
     /// The other nodes as a node finds them: whether its requests reach them, and what time it is there.
     indirect case peers(PeerReport)
-    /// Asks which features the node and its peers know.
+    /// Asks which features the members of the ring have.
     case featuresRequest
-    /// The features of the answering node, of the members that it has met since its start, and of its connected
-    /// clients.
+    /// Every member of the ring, with all bits that a node confirms.
     indirect case featureReport(FeatureReport)
     /// Starts a compaction of the node's keys, which runs until the statistic `storage_compaction_ranges_left` is
     /// 0.
@@ -200,10 +199,6 @@ public enum Message: Hashable, Sendable {
     indirect case distantNodes(DistantNodes)
     /// One-way, once a second while the sender writes or trails: nodes compare their disks by it.
     indirect case diskReport(DiskReport)
-    /// Asks for a node's clocks.
-    case clockRequest
-    /// A node's clocks.
-    indirect case clockReading(ClockReading)
     /// Makes a node trust the clocks of most hosts at once.
     case confirmClocks
     /// Asks for the registers of a range.
@@ -222,8 +217,7 @@ public enum Message: Hashable, Sendable {
     case repairRequest(RepairRequest)
     /// How far a node's comparison with the other replicas is.
     indirect case repairStatus(RepairStatus)
-    /// The first request on a bulk connection with the feature `rollback`; sent one-way when the sender has a new
-    /// mark.
+    /// The first request on a bulk connection; sent one-way when the sender has a new mark.
     indirect case marks(Marks)
     /// Asks which of these partitions the node serves as their primary.
     indirect case extentsRequest(ExtentsRequest)
@@ -368,8 +362,6 @@ public enum Message: Hashable, Sendable {
         case .distantRequest: .distantRequest
         case .distantNodes: .distantNodes
         case .diskReport: .diskReport
-        case .clockRequest: .clockRequest
-        case .clockReading: .clockReading
         case .confirmClocks: .confirmClocks
         case .rangeRequest: .rangeRequest
         case .rangePage: .rangePage
@@ -502,8 +494,6 @@ public enum Message: Hashable, Sendable {
         case .distantRequest: break
         case .distantNodes(let body): body.encode(into: &writer)
         case .diskReport(let body): body.encode(into: &writer)
-        case .clockRequest: break
-        case .clockReading(let body): body.encode(into: &writer)
         case .confirmClocks: break
         case .rangeRequest(let body): body.encode(into: &writer)
         case .rangePage(let body): body.encode(into: &writer)
@@ -636,8 +626,6 @@ public enum Message: Hashable, Sendable {
         case .distantRequest: self = .distantRequest
         case .distantNodes: self = .distantNodes(try DistantNodes(from: &reader))
         case .diskReport: self = .diskReport(try DiskReport(from: &reader))
-        case .clockRequest: self = .clockRequest
-        case .clockReading: self = .clockReading(try ClockReading(from: &reader))
         case .confirmClocks: self = .confirmClocks
         case .rangeRequest: self = .rangeRequest(try RangeRequest(from: &reader))
         case .rangePage: self = .rangePage(try RangePage(from: &reader))

@@ -2,7 +2,7 @@
 
 /// Changes what a node signals to a session. A subject is a topic's id, the XXH64 of a topic's register key, or
 /// that of the prefix of a queue's registers. Adding a topic's id signals the ends of the partitions that the
-/// node leads. Needs the feature `fourthRelease`.
+/// node leads.
 public struct ChangeInterests: Hashable, Sendable {
     /// Chosen at random by the client.
     public var session: UInt64
@@ -38,7 +38,7 @@ public struct ChangeInterests: Hashable, Sendable {
 }
 
 /// Waits for the signals of a session. After any failure the client opens another session, and reads what it
-/// may have missed. Needs the feature `fourthRelease`.
+/// may have missed.
 public struct SignalRequest: Hashable, Sendable {
     public var session: UInt64
     /// The session's earlier requests for signals; a wrong number is `invalid`.
@@ -136,8 +136,7 @@ extension Signals {
     }
 }
 
-/// Deletes the topic with this id, or its remaining partitions, and never a later topic of the same name. Needs
-/// the feature `fourthRelease`.
+/// Deletes the topic with this id, or its remaining partitions, and never a later topic of the same name.
 public struct DeleteIncarnation: Hashable, Sendable {
     public var name: String
     public var id: TopicID

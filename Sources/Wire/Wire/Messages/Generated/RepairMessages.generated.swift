@@ -240,8 +240,8 @@ public struct RepairStatus: Hashable, Sendable {
     }
 }
 
-/// The first request on a bulk connection with the feature `rollback`; sent one-way when the sender has a new
-/// mark. A node uses no other message about keys or topics from a peer before this one.
+/// The first request on a bulk connection; sent one-way when the sender has a new mark. A node uses no other
+/// message about keys or topics from a peer before this one.
 public struct Marks: Hashable, Sendable {
     /// The sender's latest durable mark; none until it has checked the receiver's `yours`.
     public var own: ProgressMark?

@@ -119,8 +119,7 @@ public struct RefusedReply: Hashable, Sendable {
     }
 }
 
-/// A `replicaScan` whose page may omit registers that have been dead for long. Needs the feature
-/// `sixthRelease`.
+/// A `replicaScan` whose page may omit registers that have been dead for long.
 public struct LiveScan: Hashable, Sendable {
     public var prefix: [UInt8]
     public var after: [UInt8]

@@ -240,8 +240,7 @@ public struct ForgetMember: Hashable, Sendable {
     }
 }
 
-/// One-way, from a node whose disk is slow: asks a peer to sync its journal and then send `diskProbed`. Needs
-/// the feature `diskProbes`.
+/// One-way, from a node whose disk is slow: asks a peer to sync its journal and then send `diskProbed`.
 public struct DiskProbe: Hashable, Sendable {
     /// The sender's number for this probe; 0 asks for no sync.
     public var round: UInt64
@@ -288,8 +287,7 @@ public struct DiskProbed: Hashable, Sendable {
     }
 }
 
-/// One-way, after each measured round trip to a far peer, and to all peers while the sender is distant. Needs
-/// the feature `seventhRelease`.
+/// One-way, after each measured round trip to a far peer, and to all peers while the sender is distant.
 public struct DistanceReport: Hashable, Sendable {
     /// The round trip within which the sender reaches a quorum for every key, in milliseconds; the largest value if
     /// it reaches none.
@@ -333,8 +331,7 @@ public struct DistantNodes: Hashable, Sendable {
     }
 }
 
-/// One-way, once a second while the sender writes or trails: nodes compare their disks by it. Needs the feature
-/// `sixthRelease`.
+/// One-way, once a second while the sender writes or trails: nodes compare their disks by it.
 public struct DiskReport: Hashable, Sendable {
     /// The median of the sender's latest syncs, in microseconds.
     public var syncUs: UInt32

@@ -334,8 +334,7 @@ public struct OffsetAnswer: Hashable, Sendable {
     /// First offset left.
     public var firstOffset: Offset
     /// When the batch that holds `offset` was appended, in milliseconds since 1970; 0 behind the last one. For the
-    /// time 2⁶⁴ − 1, a node with the feature `fifthRelease` gives the time up to which it may have forgotten
-    /// producers.
+    /// time 2⁶⁴ − 1, a node gives the time up to which it may have forgotten producers.
     public var appendedMs: UInt64
 
     public init(epoch: LogEpoch, offset: Offset, highWatermark: Offset, firstOffset: Offset, appendedMs: UInt64) {

@@ -2,7 +2,7 @@
 
 /// Checks, reads and writes keys, publishes records and acknowledges deliveries: all of that, or none. Checks
 /// and reads see the state before the writes. Every error but `outcomeUnknown` means that this request did
-/// nothing. All messages of this group need the feature `transactions`.
+/// nothing.
 public struct Transact: Hashable, Sendable {
     public var checks: [Check]
     public var reads: [Key]
