@@ -80,6 +80,15 @@ package struct SettingDefinition: Sendable {
     package let documentation: String
     /// Throws when a text is no value of this setting.
     package let check: @Sendable (String) throws(ValueProblem) -> Void
+    /// Whether only tests need it. `--help` then omits it.
+    package private(set) var isForTests = false
+
+    /// The same definition as one that only tests need.
+    package var forTests: SettingDefinition {
+        var definition = self
+        definition.isForTests = true
+        return definition
+    }
 
     /// Whether it is on or off, so that the flag needs no value.
     package var isSwitch: Bool { type == "switch" }

@@ -30,7 +30,8 @@ package struct SettingFlags<Scope: SettingScope>: ParsableArguments, CustomRefle
     package var customMirror: Mirror {
         let children = Self.flagged.map { definition -> Mirror.Child in
             let help = ArgumentHelp(
-                "\(definition.documentation)\(Self.details(definition))", valueName: Self.valueName(definition))
+                "\(definition.documentation)\(Self.details(definition))", valueName: Self.valueName(definition),
+                visibility: definition.isForTests ? .hidden : .default)
             return definition.isSwitch
                 ? (
                     "_\(definition.name)",

@@ -22,11 +22,21 @@ enum ConfigurationReference {
             "`5m`, `2h`, `7d`), sizes too (`64MiB`). Secrets have no flag, since every user of a machine can read the arguments",
             "of its processes. [deploy/stormo.yaml](../deploy/stormo.yaml) is an example.",
         ]
-        for (index, definition) in catalogue.enumerated() {
-            if index == 0 || catalogue[index - 1].section != definition.section {
+        let usual = catalogue.filter { !$0.isForTests }
+        for (index, definition) in usual.enumerated() {
+            if index == 0 || usual[index - 1].section != definition.section {
                 lines += ["", "## \(definition.section.title)", ""]
             }
             lines += entry(definition)
+        }
+        lines += [
+            "", "## Settings for tests", "",
+            "These are given like the others. `--help` omits them, because no cluster should need them.",
+            "", "| setting | default | values | meaning |", "|---|---|---|---|",
+        ]
+        for definition in catalogue where definition.isForTests {
+            let value = definition.defaultText ?? "none"
+            lines.append("| `\(definition.key)` | `\(value)` | \(definition.allowed) | \(definition.documentation) |")
         }
         return lines.joined(separator: "\n") + "\n"
     }
