@@ -25,7 +25,7 @@ struct IdempotentAnswers: Sendable {
         }
         let request = Self.request(of: call) + call.body
         // A write without a bound can be sent for as long as the claim itself may take.
-        let lengthMs = client.configuration.writeLifetimeMs + client.configuration.operationTimeoutMs
+        let lengthMs = client.nodeTiming.writeLifetimeMs + client.configuration.operationTimeoutMs
         var acquisition = ClaimAcquisition(
             ClaimTerms(
                 request: XXH64.hash(request), random: (.random(in: 0 ... .max), .random(in: 0 ... .max)), scope: scope,

@@ -235,7 +235,7 @@ final class Pipeline: Sendable {
             // The id's time came from a gateway whose clock is ahead.
             return .task { [call, client] in
                 _ = await client.waitUntil(
-                    after: id.window.start.milliseconds, waitMsMax: client.configuration.clockDriftMaxMs)
+                    after: id.window.start.milliseconds, waitMsMax: client.nodeTiming.clockDriftMaxMs)
                 return try await route.handler(call).response()
             }
         case .retry(let id)?:

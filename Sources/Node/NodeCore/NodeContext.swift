@@ -286,6 +286,8 @@ extension NodeContext {
             Statistic.ringJoint.item(ring?.next != nil ? 1 : 0),
             Statistic.databasesLost.item(era),
             Statistic.graceMs.item(limits.graceMs),
+            Statistic.operationTimeoutMs.item(limits.operationTimeoutMs),
+            Statistic.clockDriftMaxMs.item(limits.clockDriftMaxMs),
             Statistic.linksCut.item(peers.members.count { links.isCut(identity.id, $0.identity.id) }),
         ] + signals.statistics
     }

@@ -85,8 +85,6 @@ enum ClientLimits {
     static let watchedVersionsMax = 16_384
     /// How long the reported `node.grace` is relied on, in ms. A change needs a restart of every node, which takes longer.
     static let graceAgeMsMax: UInt64 = 2_000
-    /// The grace of a node before 0.8.0, which does not report it: the default, in ms.
-    static let assumedGraceMs: UInt64 = 86_400_000
     /// How often a consumer looks for partitions that it may take, and for a topic that does not exist yet, in
     /// milliseconds.
     static let claimMs: UInt64 = 1_000

@@ -33,7 +33,7 @@ import Wire
     }
 
     private static func outlastClaim(_ client: StormoClient) async {
-        let lengthMs = client.configuration.writeLifetimeMs + client.configuration.operationTimeoutMs
+        let lengthMs = client.nodeTiming.writeLifetimeMs + client.configuration.operationTimeoutMs
         _ = await client.waitUntil(after: client.hybridTime.milliseconds + lengthMs, waitMsMax: 2 * lengthMs)
     }
 

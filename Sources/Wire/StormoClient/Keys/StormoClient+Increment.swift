@@ -82,7 +82,7 @@ extension StormoClient {
             expiry = .target(
                 storedMs: storedMs, writtenMs: stored.version.time.milliseconds.less(leads.leadMs),
                 remembered: expiry,
-                driftMs: configuration.clockDriftMaxMs)
+                driftMs: nodeTiming.clockDriftMaxMs)
             return expiry?.step(storedMs: storedMs, nowMs: nowMs)
         }
     }

@@ -56,7 +56,7 @@ extension StormoClient {
             for item in page.items.prefix(room) {
                 if let resumedSince, item.cell.version > resumedSince {
                     let laterMs = item.cell.version.time.milliseconds - resumedSince.time.milliseconds
-                    if laterMs > configuration.clockDriftMaxMs { continue }
+                    if laterMs > nodeTiming.clockDriftMaxMs { continue }
                     throw .outcomeUnknown("\(item.key) was written as an earlier attempt at the deletion began")
                 }
                 keys.append(item.key)

@@ -19,7 +19,7 @@ struct PublishRetry {
     init(_ publish: LostPublish, to topic: TopicInfo, after window: WriteWindow, router: Router) {
         (self.publish, self.topic, self.window, self.router) = (publish, topic, window, router)
         let startMs = window.start.milliseconds
-        sinceMs = startMs - min(startMs, 2 * router.engine.configuration.clockDriftMaxMs)
+        sinceMs = startMs - min(startMs, 2 * router.engine.timing.clockDriftMaxMs)
     }
 
     /// A record without a place is unknown and never absent, since the first attempt may still store it.

@@ -20,7 +20,7 @@ extension StormoClient {
         let engine = router.engine
         let message = Message.writeRequest(WriteRequest(key: key, consistency: .quorum, change: change))
         try RequestCheck.check(message)
-        let driftMaxMs = configuration.clockDriftMaxMs
+        let driftMaxMs = nodeTiming.clockDriftMaxMs
         guard
             let write = LostWrite(
                 message, sentAt: window.start, begunBy: begunBy, driftMaxMs: driftMaxMs, leadMs: engine.clock.leadMs)
@@ -48,11 +48,11 @@ extension StormoClient {
             // A tombstone goes only when it is old enough for every replica, so the word of one suffices.
             guard case .stats(let statistics) = try await router.send(.statsRequest, to: .key(key), safety: .repeatable)
             else { throw Router.unexpectedAnswer }
-            grace = (statistics[.graceMs] ?? ClientLimits.assumedGraceMs, nowMs)
+            grace = (statistics[.graceMs] ?? 0, nowMs)
             router.grace.withLock { [grace] in $0 = grace }
         }
         let graceMs = grace?.ms ?? 0
-        return time.milliseconds + graceMs - min(graceMs, configuration.clockDriftMaxMs)
+        return time.milliseconds + graceMs - min(graceMs, nodeTiming.clockDriftMaxMs)
     }
 
     /// Finds out what became of the named writes of a call whose first attempt was confined to `window`. No other attempt may be under way.
@@ -106,7 +106,7 @@ extension StormoClient {
     package func hasLifetime(_ stored: VersionedValue, ofMs ttlMs: UInt64?) -> Bool {
         guard let ttlMs, let expiryMs = stored.expiryMs else { return ttlMs == nil && stored.expiryMs == nil }
         let dueMs = stored.version.time.milliseconds.less(leads.leadMs) + ttlMs
-        return dueMs.distance(to: expiryMs).magnitude <= configuration.clockDriftMaxMs
+        return dueMs.distance(to: expiryMs).magnitude <= nodeTiming.clockDriftMaxMs
     }
 
     /// Waits until this client's stamps are later than a millisecond. Returns false if that would take longer than `waitMsMax`.

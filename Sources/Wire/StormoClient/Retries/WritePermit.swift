@@ -93,12 +93,6 @@ package final class WritePermit: Sendable {
     }
 }
 
-extension ClientConfiguration {
-    /// How long after its stamp a write without a bound can take effect: a node takes it for an operation's timeout and the clocks'
-    /// drift, and then works on it for another timeout.
-    package var writeLifetimeMs: UInt64 { 2 * operationTimeoutMs + clockDriftMaxMs }
-}
-
 extension Message {
     /// Whether this request changes what the cluster stores.
     var isChange: Bool {

@@ -13,7 +13,7 @@ final class LostWriteSearch: @unchecked Sendable {
         init?(_ operation: Operation, _ engine: RouterEngine) {
             guard engine.configuration.findsLostWrites else { return nil }
             let (message, sentAt, node) = (operation.message, operation.sentAt, operation.coordinator)
-            let driftMaxMs = engine.configuration.clockDriftMaxMs
+            let driftMaxMs = engine.timing.clockDriftMaxMs
             if let write = LostWrite(message, sentAt: sentAt, driftMaxMs: driftMaxMs, leadMs: engine.clock.leadMs) {
                 self = .overwrite(write)
             } else if operation.isBounded,
@@ -71,7 +71,7 @@ final class LostWriteSearch: @unchecked Sendable {
         guard reason == .remote || operation.isBounded, let subject = Subject(operation, engine),
             !subject.isSettledByCaller
         else { return endUnknown(operation, error, engine) }
-        let stopMs = Int64(engine.configuration.operationTimeoutMs) + ClientLimits.lostWriteMarginMs
+        let stopMs = Int64(engine.timing.operationTimeoutMs) + ClientLimits.lostWriteMarginMs
         let search = LostWriteSearch(subject, of: operation, error, until: .now() + .milliseconds(stopMs), engine)
         if operation.isBounded { search.readAfterBound() } else { search.after(ms: stopMs, search.read) }
     }

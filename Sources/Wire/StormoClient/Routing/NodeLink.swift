@@ -52,6 +52,7 @@ final class NodeLink: ConnectionDelegate, @unchecked Sendable {
     private var link: PeerLink?
     private var lastLogged: String?
     private var clockProbe = ClockProbe()
+    private(set) var timingProbe = TimingProbe()
     private var silence = SilenceWatch()
     /// The count of received frames, and the sweep that first saw it.
     private var heard = (frames: UInt64(0), at: NIODeadline.uptimeNanoseconds(0))
@@ -223,12 +224,15 @@ final class NodeLink: ConnectionDelegate, @unchecked Sendable {
         _ = engine.clock.merge(connection.peerTime, from: connection.peer.id)
         // The node answers in order, so the time is known before the ring.
         clockProbe = ClockProbe()
+        // Commands hold no claims.
+        if engine.configuration.role != .tool { timingProbe.send(on: connection) }
         _ = askForTime()
         engine.opened(self)
     }
 
     func connection(_ connection: Connection, received frame: Frame) {
         if clockProbe.receive(frame, correcting: engine.clock) { return }
+        if timingProbe.receive(frame, raising: engine.timing) { return }
         if let aheadMs = engine.clock.merge(frame.header.time, from: connection.peer.id) {
             return drifted(connection, aheadMs)
         }

@@ -179,10 +179,10 @@ final class Operation: @unchecked Sendable {
     }
 
     /// How long after its stamp it can take effect if it is sent on this link. A producer's number and a topic's id fence a batch.
-    func lifetimeMs(on link: NodeLink, _ configuration: ClientConfiguration) -> UInt64 {
+    func lifetimeMs(on link: NodeLink, _ engine: RouterEngine) -> UInt64 {
         let hasBound =
-            window == nil ? configuration.findsLostWrites && mayBeBounded && link.takesBoundedWrites : isBounded
-        return hasBound || message.type == .produce ? FrameHeader.versionBoundMs : configuration.writeLifetimeMs
+            window == nil ? engine.configuration.findsLostWrites && mayBeBounded && link.takesBoundedWrites : isBounded
+        return hasBound || message.type == .produce ? FrameHeader.versionBoundMs : engine.timing.writeLifetimeMs
     }
 
     /// Whether its frame has the flag `bounded`.

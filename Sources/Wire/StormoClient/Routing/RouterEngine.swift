@@ -11,6 +11,7 @@ final class RouterEngine: @unchecked Sendable {
     let logger: Logger
     let eventLoop: any EventLoop
     let clock: ClientClock
+    let timing: NodeTiming
     let counters = ClientCounters()
     let contact = ClusterContact()
     /// This process's parts of traces.
@@ -46,6 +47,7 @@ final class RouterEngine: @unchecked Sendable {
         self.logger = logger
         self.eventLoop = eventLoop
         clock = ClientClock(driftMaxMs: configuration.clockDriftMaxMs)
+        timing = NodeTiming(configuration)
         book = AddressBook(seeds: configuration.seeds)
         transport = TransportConfiguration(of: configuration)
     }
@@ -185,8 +187,10 @@ final class RouterEngine: @unchecked Sendable {
         let time = time ?? clock.now()
         if let refusal = operation.refusal(on: link, stamped: time) { return fail(operation, refusal) }
         guard operation.largeBytes == 0 || link.takesLargeWrite else { return hold(operation, for: link, now) }
+        // The permit must outlast the write, whose lifetime this node has yet to report.
+        if operation.permit != nil, link.timingProbe.isWaiting { return noNode(operation, now) }
         if let permit = operation.permit,
-            !permit.admitWrite(settledAtMs: time.milliseconds + operation.lifetimeMs(on: link, configuration))
+            !permit.admitWrite(settledAtMs: time.milliseconds + operation.lifetimeMs(on: link, self))
         {
             return renew(permit, for: operation)
         }

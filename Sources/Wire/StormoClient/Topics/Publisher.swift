@@ -491,7 +491,7 @@ final class Publisher: Sendable {
     /// The earliest time that a primary's clock can show when it appends a batch sent at `sentMs`, or now.
     private func earliestAppendMs(_ sentMs: UInt64?) -> UInt64 {
         let sentMs = sentMs ?? engine.clock.now().milliseconds
-        return sentMs - min(sentMs, 2 * engine.configuration.clockDriftMaxMs)
+        return sentMs - min(sentMs, 2 * engine.timing.clockDriftMaxMs)
     }
 
     /// Sends a request to the primary as it is known now.

@@ -9,7 +9,7 @@ extension RouterEngine {
             guard error.isOutcomeUnknown else { throw error }
             let doubt = error
             // The request may have been sent last just before it failed.
-            guard (try? await Task.sleep(for: .milliseconds(configuration.writeLifetimeMs))) != nil,
+            guard (try? await Task.sleep(for: .milliseconds(timing.writeLifetimeMs))) != nil,
                 await mayRepeat(request, of: name, since: since)
             else { throw doubt }
             do throws(ClientError) { return try await send(request, to: .anyNode, safety: .once) } catch {
