@@ -137,8 +137,7 @@ let package = Package(
     products: [
         .executable(name: "stormo", targets: ["StormoProgram"]),
         .executable(name: "stormo-sim", targets: ["stormo-sim"]),
-        // The client does not use `Membership`, but programs of earlier releases could import it.
-        .library(name: "StormoClient", targets: ["StormoClient", "Membership"]),
+        .library(name: "StormoClient", targets: ["StormoClient"]),
     ],
     dependencies: [
         dependency("apple/swift-nio", from: "2.101.0", pinned: "2.101.2"),

@@ -62,8 +62,8 @@ def comment(about: str) -> list[str]:
     return [f"/// {line}" for line in textwrap.wrap(text, COLUMNS - 12, break_on_hyphens=False)]
 
 
-def initialiser_head(parameters: list[str]) -> list[str]:
-    line = f"public init({', '.join(parameters)}) {{"
+def initialiser_head(access: str, parameters: list[str]) -> list[str]:
+    line = f"{access} init({', '.join(parameters)}) {{"
     if len(line) <= COLUMNS - 8:
         return [line]
     lines = [parameters[0]]
@@ -73,7 +73,7 @@ def initialiser_head(parameters: list[str]) -> list[str]:
         else:
             lines[-1] += ","
             lines.append(parameter)
-    return ["public init(", *indented(lines), ") {"]
+    return [f"{access} init(", *indented(lines), ") {"]
 
 
 class Codecs:
@@ -155,6 +155,10 @@ class Codecs:
             decoder[:1] = ["/// Reads the fields, and throws for one that is out of bounds.", f"{access} {decoder[0]}"]
         return paragraphs(encoder, decoder)
 
+    def access(self, name: str) -> str:
+        """Only the types that the client returns are public, with those nested in them."""
+        return "public" if name.partition(".")[0] in self.table["swift"]["public"] else "package"
+
     def initialiser(self, name: str, fields: list[Entry]) -> list[str]:
         parameters, assignments = [], []
         for field in fields:
@@ -166,7 +170,7 @@ class Codecs:
                 value = f"{member}.map {{ {cut.format('$0')} }}" if field.get("optional") else cut.format(member)
             assignments.append(f"self.{member} = {value}")
         about = comment("cuts texts to the length that a peer accepts") if any(hint(f, "cut") for f in fields) else []
-        return [*about, *initialiser_head(parameters), *indented(assignments), "}"]
+        return [*about, *initialiser_head(self.access(name), parameters), *indented(assignments), "}"]
 
     def declaration(self, name: str, entry: Entry) -> list[str]:
         if hint(entry, "handwritten") == "type":
@@ -174,10 +178,10 @@ class Codecs:
         properties = []
         for field in entry["fields"]:
             properties += comment(field["about"]) if "about" in field else []
-            properties.append(f"public var {property_name(field)}: {self.property_type(field, name)}")
+            properties.append(f"{self.access(name)} var {property_name(field)}: {self.property_type(field, name)}")
         members = paragraphs(properties, self.initialiser(name, entry["fields"]), self.codec(entry))
         owner, _, own = name.rpartition(".")
-        lines = comment(entry["about"]) + block(f"public struct {own}: Hashable, Sendable", members)
+        lines = comment(entry["about"]) + block(f"{self.access(name)} struct {own}: Hashable, Sendable", members)
         return block(f"extension {owner}", lines) if owner else lines
 
     def declarations(self, name: str, entry: Entry, declared: dict[str, list[Entry]]) -> Iterator[list[str]]:
@@ -213,14 +217,14 @@ class Codecs:
             reads.append(f"case .{name}: self = .{name}{read}")
         members = paragraphs(
             cases,
-            ["/// Its number on the wire.", *block("public var type: MessageType", ["switch self {", *types, "}"])],
+            ["/// Its number on the wire.", *block("package var type: MessageType", ["switch self {", *types, "}"])],
             block("func encode(into writer: inout ByteWriter)", ["switch self {", *writes, "}"]),
             block(
                 "init(_ type: MessageType, from reader: inout ByteReader) throws(WireError)",
                 ["switch type {", *reads, "}"],
             ),
         )
-        return ["/// The content of a frame.", *block("public enum Message: Hashable, Sendable", members)]
+        return ["/// The content of a frame.", *block("package enum Message: Hashable, Sendable", members)]
 
 
 def is_raw(message: Entry) -> bool:

@@ -40,17 +40,17 @@ public struct Epoch: Hashable, Comparable, Sendable, CustomStringConvertible {
 }
 
 /// Pairs an answer with its request on one connection; 0 marks a frame that expects no answer.
-public struct RequestID: Hashable, Sendable, CustomStringConvertible {
+package struct RequestID: Hashable, Sendable, CustomStringConvertible {
     /// Unique among the requests in flight on a connection.
-    public let rawValue: UInt32
+    package let rawValue: UInt32
 
-    public init(_ rawValue: UInt32) { self.rawValue = rawValue }
+    package init(_ rawValue: UInt32) { self.rawValue = rawValue }
 
     /// The frame is one-way.
-    public static let oneWay = RequestID(0)
+    package static let oneWay = RequestID(0)
 
     /// The decimal number.
-    public var description: String { String(rawValue) }
+    package var description: String { String(rawValue) }
 }
 
 /// The life of a topic: creating a topic of the same name again gives another id, so nothing of the old one is taken
@@ -98,7 +98,7 @@ public typealias Offset = UInt64
 public typealias LogEpoch = UInt32
 
 /// One replica's copy of a partition's log. A replica that starts without its whole log takes a new one.
-public typealias LogID = UInt64
+package typealias LogID = UInt64
 
 /// What a peer is, as it says in its handshake.
 public enum Role: UInt8, Sendable, Hashable, CaseIterable {
@@ -113,7 +113,7 @@ public enum Role: UInt8, Sendable, Hashable, CaseIterable {
 }
 
 /// What a connection carries. Control frames never queue behind bulk data, so they have a connection of their own.
-public enum ConnectionPurpose: UInt8, Sendable, Hashable, CaseIterable {
+package enum ConnectionPurpose: UInt8, Sendable, Hashable, CaseIterable {
     /// Membership between nodes.
     case control = 1
     /// Replication between nodes.
@@ -123,9 +123,9 @@ public enum ConnectionPurpose: UInt8, Sendable, Hashable, CaseIterable {
 }
 
 /// Hexadecimal text of numbers and bytes.
-public enum Hex {
+package enum Hex {
     /// Sixteen lower-case digits, leading zeros kept, so that the text sorts as the number does.
-    public static func fixed(_ value: UInt64) -> String {
+    package static func fixed(_ value: UInt64) -> String {
         String(unsafeUninitializedCapacity: 16) { text in
             write(value, to: text, at: 0)
             return 16
@@ -141,20 +141,20 @@ public enum Hex {
     }
 
     /// The number that sixteen hexadecimal digits stand for; nil for any other text.
-    public static func number(_ text: Substring) -> UInt64? {
+    package static func number(_ text: Substring) -> UInt64? {
         guard text.utf8.count == 16, text.utf8.allSatisfy({ digit($0) != nil }) else { return nil }
         return UInt64(text, radix: 16)
     }
 
     /// The number that two hexadecimal digits stand for; nil for any other text.
-    public static func byte(_ text: Substring) -> UInt8? {
+    package static func byte(_ text: Substring) -> UInt8? {
         guard text.utf8.count == 2, let high = text.utf8.first.flatMap(digit), let low = text.utf8.last.flatMap(digit)
         else { return nil }
         return high << 4 | low
     }
 
     /// The bytes that a text of hexadecimal digits stands for; nil for any other text.
-    public static func bytes(_ text: some StringProtocol) -> [UInt8]? {
+    package static func bytes(_ text: some StringProtocol) -> [UInt8]? {
         var bytes: [UInt8] = []
         bytes.reserveCapacity(text.utf8.count / 2)
         var upper: UInt8?
@@ -167,13 +167,13 @@ public enum Hex {
     }
 
     /// Two lower-case digits for each byte.
-    public static func text(_ bytes: some Sequence<UInt8>) -> String {
+    package static func text(_ bytes: some Sequence<UInt8>) -> String {
         let digits = Array("0123456789abcdef".utf8)
         return String(decoding: bytes.flatMap { [digits[Int($0 >> 4)], digits[Int($0 & 15)]] }, as: UTF8.self)
     }
 
     /// The value of a digit, in capitals too; nil for any other byte.
-    public static func digit(_ byte: UInt8) -> UInt8? {
+    package static func digit(_ byte: UInt8) -> UInt8? {
         switch byte {
         case 0x30...0x39: byte - 0x30
         case 0x41...0x46: byte - 0x41 + 10

@@ -22,7 +22,7 @@ extension ByteWriter {
     }
 
     /// Appends an accepted cell: ballot, then cell.
-    public mutating func accepted(_ value: AcceptedCell) {
+    package mutating func accepted(_ value: AcceptedCell) {
         ballot(value.ballot)
         cell(value.cell)
     }
@@ -96,7 +96,7 @@ extension ByteReader {
     }
 
     /// An accepted cell.
-    public mutating func accepted() throws(WireError) -> AcceptedCell {
+    package mutating func accepted() throws(WireError) -> AcceptedCell {
         let ballot = try ballot("accepted ballot")
         return AcceptedCell(ballot: ballot, cell: try cell())
     }

@@ -12,41 +12,41 @@
 ///     28 u32 length of the body after decompression
 ///
 /// With the flag `traced` a trace context of 25 bytes follows, then the body.
-public struct FrameHeader: Hashable, Sendable {
+package struct FrameHeader: Hashable, Sendable {
     /// Bytes of a header on the wire.
-    public static let size = 32
+    package static let size = 32
 
     /// Bits of the flags byte.
-    public struct Flags: OptionSet, Hashable, Sendable {
+    package struct Flags: OptionSet, Hashable, Sendable {
         /// The byte on the wire.
-        public let rawValue: UInt8
-        public init(rawValue: UInt8) { self.rawValue = rawValue }
+        package let rawValue: UInt8
+        package init(rawValue: UInt8) { self.rawValue = rawValue }
         /// The frame answers the request of its id.
-        public static let answer = Flags(rawValue: 1)
+        package static let answer = Flags(rawValue: 1)
         /// The body is an LZ4 block.
-        public static let compressed = Flags(rawValue: 2)
+        package static let compressed = Flags(rawValue: 2)
         /// A trace context stands before the body.
-        public static let traced = Flags(rawValue: 4)
+        package static let traced = Flags(rawValue: 4)
         /// The write's version must not be later than ``FrameHeader/versionBound``. A transaction does not wait for its records.
-        public static let bounded = Flags(rawValue: 16)
+        package static let bounded = Flags(rawValue: 16)
         /// All bits that this version knows.
-        public static let known: Flags = [.answer, .compressed, .traced, .bounded]
+        package static let known: Flags = [.answer, .compressed, .traced, .bounded]
     }
 
     /// What the body is.
-    public var type: MessageType
+    package var type: MessageType
     /// How to take it.
-    public var flags: Flags
+    package var flags: Flags
     /// Which request it is or answers.
-    public var requestID: RequestID
+    package var requestID: RequestID
     /// When it was sent.
-    public var time: HybridTime
+    package var time: HybridTime
     /// The ring that the sender knows.
-    public var epoch: Epoch
+    package var epoch: Epoch
     /// The trace that it belongs to; nil when the sender knows none.
-    public var trace: TraceContext?
+    package var trace: TraceContext?
 
-    public init(
+    package init(
         type: MessageType, flags: Flags = [], requestID: RequestID, time: HybridTime, epoch: Epoch,
         trace: TraceContext? = nil
     ) {
@@ -62,38 +62,38 @@ public struct FrameHeader: Hashable, Sendable {
     package static let versionBoundMs: UInt64 = 200
 
     /// The latest time that the version of this write may have; nil without the flag `bounded`.
-    public var versionBound: HybridTime? {
+    package var versionBound: HybridTime? {
         flags.contains(.bounded) ? HybridTime(milliseconds: time.milliseconds + Self.versionBoundMs) : nil
     }
 }
 
 /// A frame taken off the wire.
-public struct Frame: Sendable {
+package struct Frame: Sendable {
     /// Its header.
-    public var header: FrameHeader
+    package var header: FrameHeader
     /// Its content.
-    public var message: Message
+    package var message: Message
 
-    public init(header: FrameHeader, message: Message) {
+    package init(header: FrameHeader, message: Message) {
         self.header = header
         self.message = message
     }
 }
 
 /// Writes frames into one buffer, so that everything that is waiting leaves in one write.
-public struct FrameEncoder: Sendable {
+package struct FrameEncoder: Sendable {
     /// Encoded frames that have not been taken yet.
-    public private(set) var output: ByteWriter
+    package private(set) var output: ByteWriter
 
     /// An encoder with room for `capacity` bytes.
-    public init(capacity: Int = 16 << 10) { output = ByteWriter(capacity: capacity) }
+    package init(capacity: Int = 16 << 10) { output = ByteWriter(capacity: capacity) }
 
     /// Whether nothing is waiting.
-    public var isEmpty: Bool { output.count == 0 }
+    package var isEmpty: Bool { output.count == 0 }
 
     /// Appends a frame; bodies over the threshold are compressed when that makes them smaller. `trace` only goes to peers
     /// that know it.
-    public mutating func append(
+    package mutating func append(
         _ message: Message, requestID: RequestID, answer: Bool = false, time: HybridTime, epoch: Epoch,
         trace: TraceContext? = nil, isBounded: Bool = false
     ) {
@@ -153,13 +153,13 @@ public struct FrameEncoder: Sendable {
     }
 
     /// Forgets what was taken and keeps the storage for the next frames.
-    public mutating func clear() { output.removeAll() }
+    package mutating func clear() { output.removeAll() }
 }
 
 /// Takes frames off the front of received bytes.
-public enum FrameDecoder {
+package enum FrameDecoder {
     /// What the front of the bytes is.
-    public enum Step: Sendable {
+    package enum Step: Sendable {
         /// A whole frame and the bytes it took.
         case frame(Frame, consumed: Int)
         /// Nothing whole yet; at least this many bytes are needed in all.
@@ -171,7 +171,7 @@ public enum FrameDecoder {
     ///
     /// Throws `WireError` for anything that is not a frame of this protocol; the connection cannot go on after it,
     /// since the place of the next frame is not known.
-    public static func next(
+    package static func next(
         _ bytes: UnsafeRawBufferPointer, bodyBytesMax: Int = WireLimits.frameBytesMax
     ) throws(WireError) -> Step {
         guard bytes.count >= FrameHeader.size else { return .needsBytes(FrameHeader.size) }

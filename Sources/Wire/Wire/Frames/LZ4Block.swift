@@ -2,9 +2,9 @@ private import CLZ4
 
 /// LZ4 blocks (the block format, without the frame around it) by the system's liblz4. The raw length travels in our
 /// own headers.
-public enum LZ4Block {
+package enum LZ4Block {
     /// The compressed form of `raw`, or nil when it would not be smaller.
-    public static func compress(_ raw: UnsafeRawBufferPointer) -> [UInt8]? {
+    package static func compress(_ raw: UnsafeRawBufferPointer) -> [UInt8]? {
         guard raw.count > 16, raw.count <= WireLimits.frameBytesMax else { return nil }
         // One byte less than the input: a block that does not shrink is a failure, which is what is asked.
         let capacity = raw.count - 1
@@ -22,7 +22,7 @@ public enum LZ4Block {
     /// Restores exactly `rawCount` bytes. The caller has checked `rawCount` against the limit of what it reads.
     ///
     /// Throws `decompression` when the block is damaged or of another length.
-    public static func decompress(_ packed: UnsafeRawBufferPointer, rawCount: Int) throws(WireError) -> [UInt8] {
+    package static func decompress(_ packed: UnsafeRawBufferPointer, rawCount: Int) throws(WireError) -> [UInt8] {
         guard rawCount >= 0, rawCount <= WireLimits.frameBytesMax else {
             throw .overLimit(field: "raw length", found: rawCount, max: WireLimits.frameBytesMax)
         }

@@ -37,13 +37,13 @@ public struct Cell: Hashable, Sendable {
 }
 
 /// A cell and the ballot under which a replica accepted it last.
-public struct AcceptedCell: Hashable, Sendable {
+package struct AcceptedCell: Hashable, Sendable {
     /// The ballot of the accept; not below the cell's version.
-    public var ballot: Ballot
+    package var ballot: Ballot
     /// The cell.
-    public var cell: Cell
+    package var cell: Cell
 
-    public init(ballot: Ballot, cell: Cell) {
+    package init(ballot: Ballot, cell: Cell) {
         self.ballot = ballot
         self.cell = cell
     }
@@ -51,17 +51,17 @@ public struct AcceptedCell: Hashable, Sendable {
 
 /// What a replica must remember of a key: the acceptor's state of single-decree Paxos, as CASPaxos (Rystsov 2018)
 /// uses it.
-public struct RegisterState: Hashable, Sendable {
+package struct RegisterState: Hashable, Sendable {
     /// No accept below this ballot is taken any more.
-    public var promised: Ballot
+    package var promised: Ballot
     /// The last cell accepted; nil when there never was one.
-    public var accepted: AcceptedCell?
+    package var accepted: AcceptedCell?
 
-    public init(promised: Ballot, accepted: AcceptedCell?) {
+    package init(promised: Ballot, accepted: AcceptedCell?) {
         self.promised = promised
         self.accepted = accepted
     }
 
     /// A key never heard of.
-    public static let empty = RegisterState(promised: .zero, accepted: nil)
+    package static let empty = RegisterState(promised: .zero, accepted: nil)
 }

@@ -1,25 +1,25 @@
 /// The mark of a transaction's attempt on a key that it holds. It is a reference so that it costs other cells one word.
-public final class Intent: Hashable, Sendable {
+@usableFromInline package final class Intent: Hashable, Sendable {
     /// Identifies the attempt. Its node coordinates the transaction and owns the slot.
-    public let attempt: Ballot
+    package let attempt: Ballot
     /// The register of that node in which the attempt commits or is aborted.
-    public let slot: UInt8
+    package let slot: UInt8
     /// When the request began, in milliseconds since 1970. The older request wins a conflict.
-    public let sinceMs: UInt64
+    package let sinceMs: UInt64
 
-    public init(attempt: Ballot, slot: UInt8, sinceMs: UInt64) {
+    package init(attempt: Ballot, slot: UInt8, sinceMs: UInt64) {
         self.attempt = attempt
         self.slot = slot
         self.sinceMs = sinceMs
     }
 
     /// By value.
-    public static func == (a: Intent, b: Intent) -> Bool {
+    @usableFromInline package static func == (a: Intent, b: Intent) -> Bool {
         (a.attempt, a.slot, a.sinceMs) == (b.attempt, b.slot, b.sinceMs)
     }
 
     /// By the attempt alone.
-    public func hash(into hasher: inout Hasher) { hasher.combine(attempt) }
+    @usableFromInline package func hash(into hasher: inout Hasher) { hasher.combine(attempt) }
 
     /// The same on the wire and on disk.
     @inlinable package static var encodedBytes: Int { 25 }

@@ -1,4 +1,4 @@
 extension Pinned {
     /// A ring has no hash, and the time tells pins apart.
-    public func hash(into hasher: inout Hasher) { hasher.combine(timeMs) }
+    package func hash(into hasher: inout Hasher) { hasher.combine(timeMs) }
 }

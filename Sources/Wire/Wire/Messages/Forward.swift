@@ -1,7 +1,7 @@
 /// Asks a node to pass a request to another node, which the client cannot reach, and to return that node's response.
-public struct Forward: Hashable, Sendable {
+package struct Forward: Hashable, Sendable {
     /// The node that the request is for.
-    public let target: NodeID
+    package let target: NodeID
     private let requestType: UInt16
     private let requestBody: [UInt8]
 
@@ -9,14 +9,14 @@ public struct Forward: Hashable, Sendable {
     private static let bodyBytesMax = 8 << 20
 
     /// Wraps a request whose type `isForwardable`.
-    public init(_ request: Message, to target: NodeID) {
+    package init(_ request: Message, to target: NodeID) {
         self.target = target
         requestType = request.type.rawValue
         requestBody = request.encodedBody
     }
 
     /// Decodes the wrapped request. Throws for a damaged one, and for a type that is not forwarded.
-    public func request() throws(WireError) -> Message {
+    package func request() throws(WireError) -> Message {
         guard let type = MessageType(rawValue: requestType), type.isForwardable else {
             throw .invalid(
                 field: "type of the forwarded request", found: "\(requestType)",
@@ -45,7 +45,7 @@ public struct Forward: Hashable, Sendable {
 
 extension MessageType {
     /// Whether `forward` may carry it: the requests about partitions that only their primary can answer.
-    public var isForwardable: Bool {
+    package var isForwardable: Bool {
         switch self {
         case .produce, .fetch, .offsetRequest, .describeTopics, .extentsRequest, .changeInterests, .signalRequest: true
         default: false

@@ -18,9 +18,9 @@ public struct ClusterID: Hashable, Sendable, CustomStringConvertible {
 }
 
 /// Constants of the handshake.
-public enum Handshake {
+package enum Handshake {
     /// The version that nodes, gateways and agents speak. It rises with each change of a message between nodes, or of a format that they share.
-    public static let version: UInt16 = 2
+    package static let version: UInt16 = 2
     /// The version of commands and users' programs, which every release serves.
     package static let clientVersion: UInt16 = 1
     /// The bits that a node confirms in `challenge`. A client of 0.8.0 does without whatever a missing one stands for.
@@ -28,9 +28,9 @@ public enum Handshake {
     /// The bit by which a client asks for the announcements of its bounded writes.
     package static let announcementsFeature: UInt64 = 1 << 18
     /// Length of a nonce.
-    public static let nonceBytes = 32
+    package static let nonceBytes = 32
     /// Label of the connecting side's proof.
-    public static let connectorLabel = "stormo/1 connector"
+    package static let connectorLabel = "stormo/1 connector"
     /// Label of the listening side's proof: another one, so that no proof can be reflected.
-    public static let listenerLabel = "stormo/1 listener"
+    package static let listenerLabel = "stormo/1 listener"
 }

@@ -1,9 +1,9 @@
 extension ProducerPosition {
     /// Bytes that it takes.
-    public static let encodedBytes = 8 + 8 + 4 + 8 + 8
+    package static let encodedBytes = 8 + 8 + 4 + 8 + 8
 
     /// The position that a batch leaves; nil for one whose producer does not number its batches.
-    public init?(of batch: RecordBatch) {
+    package init?(of batch: RecordBatch) {
         guard batch.producerID != 0 else { return nil }
         self.init(
             producerID: batch.producerID, sequence: batch.sequence, count: batch.count, baseOffset: batch.baseOffset,

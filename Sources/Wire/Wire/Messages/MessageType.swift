@@ -1,7 +1,7 @@
 /// The number of a message on the wire. Numbers never change their meaning; retired ones stay reserved.
 ///
 /// The lists are made from `proto-spec/messages.json` by `proto-spec/generate.py`.
-public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
+package enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
     // generated: types
     // Handshake and errors.
     case hello = 1
@@ -163,7 +163,7 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
 
     /// The greatest body that this message may have, in bytes, after decompression. It is checked against the header
     /// before a byte of the body is read.
-    public var bodyBytesMax: Int {
+    package var bodyBytesMax: Int {
         switch self {
         // generated: bodies
         case .clusterRequest, .statsRequest, .peersRequest, .featuresRequest, .compactRequest, .pin, .keepPin,
@@ -196,7 +196,7 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
     }
 
     /// Whether it is part of the agreement between nodes: from anybody else it could take promises or cut logs.
-    public var isBetweenNodes: Bool {
+    package var isBetweenNodes: Bool {
         switch self {
         // generated: partners
         case .hold, .release, .publishTagged, .prepare, .accept, .replicaRead, .replicaScan, .liveScan,
@@ -211,5 +211,5 @@ public enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
     }
 
     /// Whether only peers with the feature `observation` know it.
-    public var isObservation: Bool { rawValue >= MessageType.ping.rawValue }
+    package var isObservation: Bool { rawValue >= MessageType.ping.rawValue }
 }

@@ -19,7 +19,7 @@ extension History {
 
 extension Tapped {
     /// Which way a frame went, as the tapped node sees it.
-    public enum Direction: UInt8, Sendable, Hashable, CaseIterable {
+    package enum Direction: UInt8, Sendable, Hashable, CaseIterable {
         /// To the node.
         case received = 1
         /// From the node.
@@ -29,7 +29,7 @@ extension Tapped {
 
 extension Counts {
     /// What frames are counted by.
-    public enum Kind: UInt8, Sendable, Hashable, CaseIterable {
+    package enum Kind: UInt8, Sendable, Hashable, CaseIterable {
         case type = 1
         case peer = 2
         case key = 3
@@ -39,9 +39,9 @@ extension Counts {
 
 extension TapFilter {
     /// Message types in one filter, at most.
-    public static let typesMax = 256
+    package static let typesMax = 256
     /// A whole frame, in bytes: the largest body with its header.
-    public static let snapBytesMax: UInt32 = 16_777_248
+    package static let snapBytesMax: UInt32 = 16_777_248
 
     /// What it asks for, as an addition to a sentence.
     package var words: String {

@@ -122,19 +122,19 @@ public enum RegisterChange: Hashable, Sendable {
 }
 
 /// What the value of a lease register is.
-public struct Lease: Hashable, Sendable {
+package struct Lease: Hashable, Sendable {
     /// Who holds it, in its own words.
-    public var owner: String
+    package var owner: String
     /// The ballot of the acquisition: the fencing token, kept through renewals.
-    public var token: Ballot
+    package var token: Ballot
 
-    public init(owner: String, token: Ballot) {
+    package init(owner: String, token: Ballot) {
         self.owner = owner
         self.token = token
     }
 
     /// The bytes kept in the register.
-    public var encoded: [UInt8] {
+    package var encoded: [UInt8] {
         var writer = ByteWriter(capacity: 32 + owner.utf8.count)
         writer.ballot(token)
         writer.text(owner)
@@ -142,7 +142,7 @@ public struct Lease: Hashable, Sendable {
     }
 
     /// Reads the bytes of a lease register.
-    public init(_ bytes: [UInt8]) throws(WireError) {
+    package init(_ bytes: [UInt8]) throws(WireError) {
         let result: Result<Lease, WireError> = bytes.withUnsafeBytes { bytes in
             do throws(WireError) {
                 var reader = ByteReader(bytes)

@@ -1,12 +1,12 @@
 extension RangePage {
     /// A register as the replica has it.
-    public struct Item: Hashable, Sendable {
+    package struct Item: Hashable, Sendable {
         /// Its name.
-        public var key: Key
+        package var key: Key
         /// The acceptor's state.
-        public var state: RegisterState
+        package var state: RegisterState
 
-        public init(key: Key, state: RegisterState) {
+        package init(key: Key, state: RegisterState) {
             self.key = key
             self.state = state
         }
@@ -28,7 +28,7 @@ extension RangePage {
 
 extension Tree {
     /// What a register with an accepted cell adds to its leaf, by exclusive or.
-    public static func hash(of key: Key, accepted ballot: Ballot) -> UInt64 {
+    package static func hash(of key: Key, accepted ballot: Ballot) -> UInt64 {
         var writer = ByteWriter(capacity: key.bytes.count + 16)
         writer.raw(key.bytes)
         writer.ballot(ballot)

@@ -47,15 +47,15 @@ public enum RingChange: Hashable, Sendable {
 
 extension BootstrapRequest {
     /// By epoch; the whole is compared by `==`.
-    public func hash(into hasher: inout Hasher) { hasher.combine(ring.epoch) }
+    package func hash(into hasher: inout Hasher) { hasher.combine(ring.epoch) }
 }
 
 extension BootstrapVote {
     /// By vote; the whole is compared by `==`.
-    public func hash(into hasher: inout Hasher) { hasher.combine(agreed) }
+    package func hash(into hasher: inout Hasher) { hasher.combine(agreed) }
 }
 
 extension RingState {
     /// By epoch; the whole is compared by `==`.
-    public func hash(into hasher: inout Hasher) { hasher.combine(ring?.epoch) }
+    package func hash(into hasher: inout Hasher) { hasher.combine(ring?.epoch) }
 }

@@ -42,7 +42,7 @@ extension TopicInfo {
 
 extension Fetch {
     /// The longest wait, in milliseconds: below what proxies and operators take for a dead connection.
-    public static let waitMsMax: UInt32 = 30_000
+    package static let waitMsMax: UInt32 = 30_000
 }
 
 /// A place in a partition that is not named by its offset.
@@ -61,13 +61,13 @@ public enum OffsetQuery: Hashable, Sendable {
 }
 
 /// Asks a partition's primary where something is. Answered by `offsetAnswer`.
-public struct OffsetRequest: Hashable, Sendable {
+package struct OffsetRequest: Hashable, Sendable {
     /// In which partition.
-    public var partition: PartitionID
+    package var partition: PartitionID
     /// What.
-    public var query: OffsetQuery
+    package var query: OffsetQuery
 
-    public init(partition: PartitionID, query: OffsetQuery) {
+    package init(partition: PartitionID, query: OffsetQuery) {
         self.partition = partition
         self.query = query
     }

@@ -1,6 +1,6 @@
 extension Transact {
     /// What a check expects.
-    public enum CheckKind: UInt8, Hashable, Sendable {
+    package enum CheckKind: UInt8, Hashable, Sendable {
         case absent = 1
         case version = 2
         case bytes = 3
@@ -11,7 +11,7 @@ extension Transact {
     }
 
     /// What a write does.
-    public enum WriteKind: UInt8, Hashable, Sendable {
+    package enum WriteKind: UInt8, Hashable, Sendable {
         case put = 1
         case delete = 2
         case increment = 3

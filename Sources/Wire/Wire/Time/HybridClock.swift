@@ -26,20 +26,20 @@ public struct HybridTime: Hashable, Comparable, Sendable, CustomStringConvertibl
 }
 
 /// A hybrid logical clock as a value: physical time comes in, stamps go out.
-public struct HybridClock: Sendable {
+package struct HybridClock: Sendable {
     /// The greatest stamp given out or merged.
-    public private(set) var latest: HybridTime
+    package private(set) var latest: HybridTime
     /// How far, in milliseconds, a remote stamp may be ahead of this host's physical clock before it is refused.
-    public let driftMaxMs: UInt64
+    package let driftMaxMs: UInt64
 
     /// A clock that gives out nothing at or below `floor` (what the host persisted before it restarted).
-    public init(floor: HybridTime = .zero, driftMaxMs: UInt64) {
+    package init(floor: HybridTime = .zero, driftMaxMs: UInt64) {
         latest = floor
         self.driftMaxMs = driftMaxMs
     }
 
     /// A stamp greater than every earlier one.
-    public mutating func now(physicalMs: UInt64) -> HybridTime {
+    package mutating func now(physicalMs: UInt64) -> HybridTime {
         latest = max(latest.next, HybridTime(milliseconds: physicalMs))
         return latest
     }
@@ -48,7 +48,7 @@ public struct HybridClock: Sendable {
     /// clock must not drag every other one along.
     ///
     /// - Returns: whether the stamp was acceptable.
-    public mutating func merge(_ remote: HybridTime, physicalMs: UInt64) -> Bool {
+    package mutating func merge(_ remote: HybridTime, physicalMs: UInt64) -> Bool {
         guard remote.milliseconds <= physicalMs + driftMaxMs else { return false }
         if remote > latest { latest = remote }
         return true

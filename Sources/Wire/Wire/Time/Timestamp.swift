@@ -1,8 +1,8 @@
 /// Text of moments: RFC 3339 in UTC with milliseconds, from and to milliseconds since 1970. Proleptic Gregorian
 /// calendar, no leap seconds (as in POSIX time).
-public enum Timestamp {
+package enum Timestamp {
     /// `2026-01-31T08:15:30.250Z`. Moments before 1970 and beyond the year 9999 are clamped.
-    public static func rfc3339(milliseconds: UInt64) -> String {
+    package static func rfc3339(milliseconds: UInt64) -> String {
         let ms = min(milliseconds, 253_402_300_799_999)
         let (year, month, day) = CivilTime.date(day: Int64(ms / 86_400_000))
         let ofDay = ms % 86_400_000
@@ -17,7 +17,7 @@ public enum Timestamp {
 
     /// Milliseconds since 1970 of an RFC 3339 text; nil when it is not one or lies before 1970. Fractions beyond the
     /// millisecond are cut. An offset is required (`Z`, `+02:00`).
-    public static func milliseconds(rfc3339 text: some StringProtocol) -> UInt64? {
+    package static func milliseconds(rfc3339 text: some StringProtocol) -> UInt64? {
         let bytes = Array(text.utf8)
         func number(_ from: Int, _ count: Int) -> Int64? {
             guard from + count <= bytes.count else { return nil }
@@ -68,7 +68,7 @@ public enum Timestamp {
 
     /// Milliseconds since 1970 of a civil date and time of day in UTC; nil when the date does not exist or lies before
     /// 1970.
-    public static func milliseconds(
+    package static func milliseconds(
         year: Int64, month: Int64, day: Int64, hour: Int64 = 0, minute: Int64 = 0, second: Int64 = 0
     ) -> UInt64? {
         guard year >= 1970, let days = CivilTime.days(year: Int(year), month: Int(month), day: Int(day)),

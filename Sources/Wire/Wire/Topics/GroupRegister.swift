@@ -1,18 +1,18 @@
 /// What a consumer group remembers of one partition: the value of a register of the system. Taking the partition and
 /// committing an offset are compare-and-sets of it, so a member that lost its lease cannot move the group's position.
-public struct GroupRegister: Hashable, Sendable {
+package struct GroupRegister: Hashable, Sendable {
     /// The member that holds the partition, in its own words; empty when nobody does.
-    public var owner: String
+    package var owner: String
     /// Raised by one whenever the partition is taken.
-    public var token: UInt64
+    package var token: UInt64
     /// When the holder's lease ends, in milliseconds since 1970; 0 when it was given back.
-    public var leaseEndMs: UInt64
+    package var leaseEndMs: UInt64
     /// Where the group goes on reading; nil before the first commit.
-    public var offset: Offset?
+    package var offset: Offset?
     /// The topic's name, for scans: the key has its id only.
-    public var topic: String
+    package var topic: String
 
-    public init(owner: String, token: UInt64, leaseEndMs: UInt64, offset: Offset?, topic: String) {
+    package init(owner: String, token: UInt64, leaseEndMs: UInt64, offset: Offset?, topic: String) {
         self.owner = owner
         self.token = token
         self.leaseEndMs = leaseEndMs
@@ -21,7 +21,7 @@ public struct GroupRegister: Hashable, Sendable {
     }
 
     /// Whether somebody holds the partition at a moment, in milliseconds since 1970.
-    public func isHeld(atMs nowMs: UInt64) -> Bool { !owner.isEmpty && nowMs < leaseEndMs }
+    package func isHeld(atMs nowMs: UInt64) -> Bool { !owner.isEmpty && nowMs < leaseEndMs }
 
     // MARK: The value
 
@@ -29,7 +29,7 @@ public struct GroupRegister: Hashable, Sendable {
     private static let version: UInt8 = 1
 
     /// The bytes kept in the register.
-    public var encoded: [UInt8] {
+    package var encoded: [UInt8] {
         var writer = ByteWriter(capacity: 48 + owner.utf8.count + topic.utf8.count)
         writer.integer(Self.version)
         writer.text(owner)
@@ -41,7 +41,7 @@ public struct GroupRegister: Hashable, Sendable {
     }
 
     /// Reads the bytes of a register; throws for those of another version, and for damaged ones.
-    public init(_ bytes: [UInt8]) throws(WireError) {
+    package init(_ bytes: [UInt8]) throws(WireError) {
         let result: Result<GroupRegister, WireError> = bytes.withUnsafeBytes { bytes in
             do throws(WireError) { return .success(try Self.read(bytes)) } catch { return .failure(error) }
         }
@@ -69,10 +69,10 @@ public struct GroupRegister: Hashable, Sendable {
     // MARK: The key
 
     /// What the keys of all groups begin with.
-    public static let keyPrefix = SystemKeys.group.key()
+    package static let keyPrefix = SystemKeys.group.key()
 
     /// The register of a group and partition: `group/{group}/{topic id}/{partition}`.
-    public static func key(group: String, partition: PartitionID) -> Key {
+    package static func key(group: String, partition: PartitionID) -> Key {
         SystemKeys.group.key("\(group)/\(partition.topic)/\(partition.index)")
     }
 
@@ -80,7 +80,7 @@ public struct GroupRegister: Hashable, Sendable {
     package static func key(group: String, topic: TopicID) -> Key { SystemKeys.group.key("\(group)/\(topic)/") }
 
     /// The group and partition that a key stands for; nil when it is no group's. A group's name may contain slashes.
-    public static func parse(_ key: Key) -> (group: String, partition: PartitionID)? {
+    package static func parse(_ key: Key) -> (group: String, partition: PartitionID)? {
         guard key.bytes.starts(with: keyPrefix.bytes) else { return nil }
         let text = String(decoding: key.bytes.dropFirst(keyPrefix.bytes.count), as: UTF8.self)
         let parts = text.split(separator: "/", omittingEmptySubsequences: false)

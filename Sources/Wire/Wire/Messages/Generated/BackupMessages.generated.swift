@@ -4,11 +4,11 @@
 /// `keepPin`. The pins of nodes that pause together form a consistent cut. The node drops the pin if `keepPin`
 /// does not follow within 800 ms, and when the connection closes. A connection of version 1 gets
 /// `wrongVersion`.
-public struct PinRequest: Hashable, Sendable {
+package struct PinRequest: Hashable, Sendable {
     /// A random number that names the pin.
-    public var id: UInt64
+    package var id: UInt64
 
-    public init(id: UInt64) {
+    package init(id: UInt64) {
         self.id = id
     }
 
@@ -22,17 +22,17 @@ public struct PinRequest: Hashable, Sendable {
 }
 
 /// The node has pinned its state and pauses.
-public struct Pinned: Hashable, Sendable {
+package struct Pinned: Hashable, Sendable {
     /// The ring in force.
-    public var ring: Ring
+    package var ring: Ring
     /// The node's time.
-    public var timeMs: UInt64
+    package var timeMs: UInt64
     /// False while the node recovers keys; only its logs count then.
-    public var hasKeys: Bool
+    package var hasKeys: Bool
     /// The members that have had the chance to expose an older image of the node's disk.
-    public var checkedPeers: [NodeID]
+    package var checkedPeers: [NodeID]
 
-    public init(ring: Ring, timeMs: UInt64, hasKeys: Bool, checkedPeers: [NodeID]) {
+    package init(ring: Ring, timeMs: UInt64, hasKeys: Bool, checkedPeers: [NodeID]) {
         self.ring = ring
         self.timeMs = timeMs
         self.hasKeys = hasKeys
@@ -58,13 +58,13 @@ public struct Pinned: Hashable, Sendable {
 
 /// Ends the pause, and keeps the pin for another 30 s. A client sends the first one only after every `pinned`
 /// that it will use; `done` then proves that the pauses overlapped.
-public struct KeepPin: Hashable, Sendable {
+package struct KeepPin: Hashable, Sendable {
     /// The pin.
-    public var id: UInt64
+    package var id: UInt64
     /// False releases the keys for good, and keeps the logs.
-    public var needsKeys: Bool
+    package var needsKeys: Bool
 
-    public init(id: UInt64, needsKeys: Bool) {
+    package init(id: UInt64, needsKeys: Bool) {
         self.id = id
         self.needsKeys = needsKeys
     }
@@ -81,11 +81,11 @@ public struct KeepPin: Hashable, Sendable {
 }
 
 /// Drops a pin, if the node has it.
-public struct Unpin: Hashable, Sendable {
+package struct Unpin: Hashable, Sendable {
     /// The pin.
-    public var id: UInt64
+    package var id: UInt64
 
-    public init(id: UInt64) {
+    package init(id: UInt64) {
         self.id = id
     }
 
@@ -99,13 +99,13 @@ public struct Unpin: Hashable, Sendable {
 }
 
 /// Reads a page of the node's own pinned cells, with their intents.
-public struct ScanPin: Hashable, Sendable {
+package struct ScanPin: Hashable, Sendable {
     /// The pin.
-    public var id: UInt64
-    public var prefix: [UInt8]
-    public var after: [UInt8]
+    package var id: UInt64
+    package var prefix: [UInt8]
+    package var after: [UInt8]
 
-    public init(id: UInt64, prefix: [UInt8], after: [UInt8]) {
+    package init(id: UInt64, prefix: [UInt8], after: [UInt8]) {
         self.id = id
         self.prefix = prefix
         self.after = after
@@ -125,14 +125,14 @@ public struct ScanPin: Hashable, Sendable {
 }
 
 /// Reads the node's own pinned log of a partition, also beyond the high watermark.
-public struct FetchPin: Hashable, Sendable {
+package struct FetchPin: Hashable, Sendable {
     /// The pin.
-    public var id: UInt64
-    public var partition: PartitionID
+    package var id: UInt64
+    package var partition: PartitionID
     /// At or after the log's end, the response has no batches.
-    public var offset: Offset
+    package var offset: Offset
 
-    public init(id: UInt64, partition: PartitionID, offset: Offset) {
+    package init(id: UInt64, partition: PartitionID, offset: Offset) {
         self.id = id
         self.partition = partition
         self.offset = offset
@@ -164,21 +164,21 @@ extension PartitionID {
 }
 
 /// A log as it was pinned.
-public struct PinnedLog: Hashable, Sendable {
-    public var logID: LogID
-    public var firstOffset: Offset
+package struct PinnedLog: Hashable, Sendable {
+    package var logID: LogID
+    package var firstOffset: Offset
     /// As far as this replica knew it.
-    public var highWatermark: Offset
+    package var highWatermark: Offset
     /// The offset after the last batch.
-    public var end: Offset
+    package var end: Offset
     /// The epoch of the last batch; 0 when the log has none.
-    public var lastEpoch: LogEpoch
+    package var lastEpoch: LogEpoch
     /// Whether a primary or an election has found the log complete since the node's start.
-    public var isConfirmed: Bool
+    package var isConfirmed: Bool
     /// From the one that holds the requested offset on.
-    public var batches: [RecordBatch]
+    package var batches: [RecordBatch]
 
-    public init(
+    package init(
         logID: LogID, firstOffset: Offset = 0, highWatermark: Offset = 0, end: Offset = 0, lastEpoch: LogEpoch = 0,
         isConfirmed: Bool = false, batches: [RecordBatch] = []
     ) {

@@ -171,11 +171,11 @@ extension PeerReport {
 }
 
 /// Every member of the ring, with all bits that a node confirms.
-public struct FeatureReport: Hashable, Sendable {
+package struct FeatureReport: Hashable, Sendable {
     /// Each once.
-    public var processes: [Process]
+    package var processes: [Process]
 
-    public init(processes: [Process]) {
+    package init(processes: [Process]) {
         self.processes = processes
     }
 
@@ -192,17 +192,17 @@ public struct FeatureReport: Hashable, Sendable {
 
 extension FeatureReport {
     /// A member of the ring.
-    public struct Process: Hashable, Sendable {
-        public var role: Role
+    package struct Process: Hashable, Sendable {
+        package var role: Role
         /// Its id; 0 for a process that holds no data.
-        public var id: NodeID
-        public var name: String
+        package var id: NodeID
+        package var name: String
         /// The address that it connects from, without the port; empty for a node.
-        public var host: String
+        package var host: String
         /// The bits of the handshake.
-        public var features: UInt64
+        package var features: UInt64
 
-        public init(role: Role, id: NodeID, name: String, host: String, features: UInt64) {
+        package init(role: Role, id: NodeID, name: String, host: String, features: UInt64) {
             self.role = role
             self.id = id
             self.name = name

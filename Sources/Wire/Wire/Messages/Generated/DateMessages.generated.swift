@@ -1,21 +1,21 @@
 // Generated from proto-spec/messages.json by proto-spec/generate.py. Do not edit.
 
 /// A node's clocks, with a time of day that may lie before or after the cluster's time.
-public struct TimeReading: Hashable, Sendable {
+package struct TimeReading: Hashable, Sendable {
     /// The clock of the node's host.
-    public var hostMs: UInt64
+    package var hostMs: UInt64
     /// The cluster's time; 0 (nil in Swift) while the node does not know it.
-    public var timeMs: UInt64?
+    package var timeMs: UInt64?
     /// The cluster's time at its latest start or change of the lead; 0 while the node does not know it.
-    public var decidedMs: UInt64
+    package var decidedMs: UInt64
     /// A time that an earlier run of the node has reached.
-    public var floorMs: UInt64
+    package var floorMs: UInt64
     /// Whether that run had its time from a majority.
-    public var isFloorAgreed: Bool
+    package var isFloorAgreed: Bool
     /// Those of that run while the node does not know the time.
-    public var leads: Leads
+    package var leads: Leads
 
-    public init(
+    package init(
         hostMs: UInt64, timeMs: UInt64?, decidedMs: UInt64, floorMs: UInt64, isFloorAgreed: Bool, leads: Leads
     ) {
         self.hostMs = hostMs
@@ -47,15 +47,15 @@ public struct TimeReading: Hashable, Sendable {
 
 extension TimeReading {
     /// How the cluster's time has related to the time of day. The two were equal before the first period.
-    public struct Leads: Hashable, Sendable {
+    package struct Leads: Hashable, Sendable {
         /// The cluster's time at the last change; the later of two histories holds.
-        public var changedMs: UInt64
+        package var changedMs: UInt64
         /// Until this time of the cluster, dated timers go by the period before the last if its time of day is earlier.
-        public var settlesMs: UInt64
+        package var settlesMs: UInt64
         /// Oldest first.
-        public var periods: [Period]
+        package var periods: [Period]
 
-        public init(changedMs: UInt64, settlesMs: UInt64, periods: [Period]) {
+        package init(changedMs: UInt64, settlesMs: UInt64, periods: [Period]) {
             self.changedMs = changedMs
             self.settlesMs = settlesMs
             self.periods = periods
@@ -81,13 +81,13 @@ extension TimeReading {
 
 extension TimeReading {
     /// A span in which the time of day advances with the cluster's time.
-    public struct Period: Hashable, Sendable {
+    package struct Period: Hashable, Sendable {
         /// The cluster's time at its beginning.
-        public var fromMs: UInt64
+        package var fromMs: UInt64
         /// The time of day then.
-        public var dayMs: UInt64
+        package var dayMs: UInt64
 
-        public init(fromMs: UInt64, dayMs: UInt64) {
+        package init(fromMs: UInt64, dayMs: UInt64) {
             self.fromMs = fromMs
             self.dayMs = dayMs
         }

@@ -1,24 +1,24 @@
 // Generated from proto-spec/messages.json by proto-spec/generate.py. Do not edit.
 
 /// Opens a connection.
-public struct Hello: Hashable, Sendable {
+package struct Hello: Hashable, Sendable {
     /// Lowest protocol version that it speaks.
-    public var versionMin: UInt16
+    package var versionMin: UInt16
     /// Highest protocol version it speaks.
-    public var versionMax: UInt16
+    package var versionMax: UInt16
     /// Optional features that it would use, one bit each.
-    public var features: UInt64
+    package var features: UInt64
     /// What the connection is for.
-    public var purpose: ConnectionPurpose
+    package var purpose: ConnectionPurpose
     /// The cluster's name as configured.
-    public var clusterName: String
+    package var clusterName: String
     /// The cluster's id when it has one already.
-    public var clusterID: ClusterID
-    public var identity: PeerIdentity
+    package var clusterID: ClusterID
+    package var identity: PeerIdentity
     /// Thirty-two fresh random bytes.
-    public var nonce: [UInt8]
+    package var nonce: [UInt8]
 
-    public init(
+    package init(
         versionMin: UInt16, versionMax: UInt16, features: UInt64, purpose: ConnectionPurpose, clusterName: String,
         clusterID: ClusterID, identity: PeerIdentity, nonce: [UInt8]
     ) {
@@ -91,7 +91,7 @@ public struct PeerIdentity: Hashable, Sendable {
     }
 
     /// Appends the fields in the protocol's encoding.
-    public func encode(into writer: inout ByteWriter) {
+    package func encode(into writer: inout ByteWriter) {
         writer.integer(role.rawValue)
         writer.integer(id.rawValue)
         writer.text(name)
@@ -101,7 +101,7 @@ public struct PeerIdentity: Hashable, Sendable {
     }
 
     /// Reads the fields, and throws for one that is out of bounds.
-    public init(from reader: inout ByteReader) throws(WireError) {
+    package init(from reader: inout ByteReader) throws(WireError) {
         role = try reader.raw("role", Role.self)
         id = NodeID(try reader.integer("id"))
         name = try reader.text("name", max: 255)
@@ -112,17 +112,17 @@ public struct PeerIdentity: Hashable, Sendable {
 }
 
 /// Says what was agreed, who listens, and over which nonce the other side must prove itself.
-public struct Challenge: Hashable, Sendable {
-    public var version: UInt16
+package struct Challenge: Hashable, Sendable {
+    package var version: UInt16
     /// In force on this connection.
-    public var features: UInt64
+    package var features: UInt64
     /// The cluster's id, when there is one.
-    public var clusterID: ClusterID
-    public var identity: PeerIdentity
+    package var clusterID: ClusterID
+    package var identity: PeerIdentity
     /// Thirty-two fresh random bytes.
-    public var nonce: [UInt8]
+    package var nonce: [UInt8]
 
-    public init(version: UInt16, features: UInt64, clusterID: ClusterID, identity: PeerIdentity, nonce: [UInt8]) {
+    package init(version: UInt16, features: UInt64, clusterID: ClusterID, identity: PeerIdentity, nonce: [UInt8]) {
         self.version = version
         self.features = features
         self.clusterID = clusterID
@@ -148,10 +148,10 @@ public struct Challenge: Hashable, Sendable {
 }
 
 /// The connecting side proves that it knows the secret (handshake.md).
-public struct SecretProof: Hashable, Sendable {
-    public var mac: [UInt8]
+package struct SecretProof: Hashable, Sendable {
+    package var mac: [UInt8]
 
-    public init(mac: [UInt8]) {
+    package init(mac: [UInt8]) {
         self.mac = mac
     }
 
@@ -166,13 +166,13 @@ public struct SecretProof: Hashable, Sendable {
 
 /// Answers any request that is refused (errors.md). During the handshake it is the last frame of the
 /// connection.
-public struct ErrorMessage: Hashable, Sendable {
-    public var code: ErrorCode
+package struct ErrorMessage: Hashable, Sendable {
+    package var code: ErrorCode
     /// One line for people: what was found, what was expected, what to do.
-    public var detail: String
+    package var detail: String
 
     /// Cuts texts to the length that a peer accepts.
-    public init(code: ErrorCode, detail: String) {
+    package init(code: ErrorCode, detail: String) {
         self.code = code
         self.detail = String(detail.cut(toBytes: 1_024))
     }

@@ -1,12 +1,12 @@
 // Generated from proto-spec/messages.json by proto-spec/generate.py. Do not edit.
 
 /// Reads a key.
-public struct ReadRequest: Hashable, Sendable {
-    public var key: Key
+package struct ReadRequest: Hashable, Sendable {
+    package var key: Key
     /// How surely: `quorum`, `one` or `local`.
-    public var consistency: Consistency
+    package var consistency: Consistency
 
-    public init(key: Key, consistency: Consistency) {
+    package init(key: Key, consistency: Consistency) {
         self.key = key
         self.consistency = consistency
     }
@@ -23,12 +23,12 @@ public struct ReadRequest: Hashable, Sendable {
 }
 
 /// What a read found.
-public struct ReadAnswer: Hashable, Sendable {
+package struct ReadAnswer: Hashable, Sendable {
     /// The cell; none when the key was never written. Its expiry has been judged: an expired cell comes as a
     /// tombstone.
-    public var cell: Cell?
+    package var cell: Cell?
 
-    public init(cell: Cell?) {
+    package init(cell: Cell?) {
         self.cell = cell
     }
 
@@ -44,13 +44,13 @@ public struct ReadAnswer: Hashable, Sendable {
 }
 
 /// Changes a key.
-public struct WriteRequest: Hashable, Sendable {
-    public var key: Key
+package struct WriteRequest: Hashable, Sendable {
+    package var key: Key
     /// How surely. Conditional changes are `quorum` or `serial`, which mean the same for them.
-    public var consistency: Consistency
-    public var change: RegisterChange
+    package var consistency: Consistency
+    package var change: RegisterChange
 
-    public init(key: Key, consistency: Consistency, change: RegisterChange) {
+    package init(key: Key, consistency: Consistency, change: RegisterChange) {
         self.key = key
         self.consistency = consistency
         self.change = change
@@ -108,20 +108,20 @@ public struct WriteAnswer: Hashable, Sendable {
 }
 
 /// Lists keys. A descending scan gives the keys before `after`, from the last to the first.
-public struct ScanRequest: Hashable, Sendable {
+package struct ScanRequest: Hashable, Sendable {
     /// What the keys begin with; empty for all of the user's keys.
-    public var prefix: [UInt8]
+    package var prefix: [UInt8]
     /// The last key of the page before; empty for the first page. Keys behind it follow, those before it in a
     /// descending scan.
-    public var after: [UInt8]
+    package var after: [UInt8]
     /// At most this many keys, up to 1,000.
-    public var limit: UInt32
+    package var limit: UInt32
     /// Leave the values out.
-    public var keysOnly: Bool
+    package var keysOnly: Bool
     /// From the last key to the first.
-    public var isDescending: Bool
+    package var isDescending: Bool
 
-    public init(prefix: [UInt8], after: [UInt8], limit: UInt32, keysOnly: Bool, isDescending: Bool = false) {
+    package init(prefix: [UInt8], after: [UInt8], limit: UInt32, keysOnly: Bool, isDescending: Bool = false) {
         self.prefix = prefix
         self.after = after
         self.limit = limit
@@ -197,15 +197,15 @@ public struct ScanItem: Hashable, Sendable {
 
 /// Follows keys. It is answered as soon as there is something to report, at the latest when the wait is over;
 /// the next request takes the answer's position.
-public struct WatchRequest: Hashable, Sendable {
+package struct WatchRequest: Hashable, Sendable {
     /// What the keys begin with; empty for all of the user's keys.
-    public var prefix: [UInt8]
+    package var prefix: [UInt8]
     /// The position of the answer before; none to begin with a full scan.
-    public var position: WatchPosition?
+    package var position: WatchPosition?
     /// How long to wait for something, in milliseconds, up to 60,000.
-    public var waitMs: UInt32
+    package var waitMs: UInt32
 
-    public init(prefix: [UInt8], position: WatchPosition?, waitMs: UInt32) {
+    package init(prefix: [UInt8], position: WatchPosition?, waitMs: UInt32) {
         self.prefix = prefix
         self.position = position
         self.waitMs = waitMs
@@ -258,15 +258,15 @@ public struct WatchPosition: Hashable, Sendable {
 }
 
 /// What has changed.
-public struct WatchAnswer: Hashable, Sendable {
+package struct WatchAnswer: Hashable, Sendable {
     /// Whether the position was lost: forget everything of the prefix, a full scan begins with this answer.
-    public var isReset: Bool
+    package var isReset: Bool
     /// States that a quorum holds, tombstones among them, each key at most once and never older than reported
     /// before.
-    public var items: [ScanItem]
-    public var position: WatchPosition
+    package var items: [ScanItem]
+    package var position: WatchPosition
 
-    public init(isReset: Bool, items: [ScanItem], position: WatchPosition) {
+    package init(isReset: Bool, items: [ScanItem], position: WatchPosition) {
         self.isReset = isReset
         self.items = items
         self.position = position
@@ -288,13 +288,13 @@ public struct WatchAnswer: Hashable, Sendable {
 }
 
 /// A conditional put or deletion whose version names its call (frame.md).
-public struct NamedWrite: Hashable, Sendable {
-    public var key: Key
+package struct NamedWrite: Hashable, Sendable {
+    package var key: Key
     /// Even, and not 0.
-    public var name: UInt64
-    public var change: RegisterChange
+    package var name: UInt64
+    package var change: RegisterChange
 
-    public init(key: Key, name: UInt64, change: RegisterChange) {
+    package init(key: Key, name: UInt64, change: RegisterChange) {
         self.key = key
         self.name = name
         self.change = change
@@ -316,15 +316,15 @@ public struct NamedWrite: Hashable, Sendable {
 /// Changes the keys that a node watches for a session. The node reports the present state of each added key
 /// that has one. After `overloaded` the removals have taken effect, and the session goes on without the
 /// additions.
-public struct ChangeKeySet: Hashable, Sendable {
+package struct ChangeKeySet: Hashable, Sendable {
     /// Chosen at random by the client.
-    public var session: UInt64
+    package var session: UInt64
     /// The session's earlier changes; 0 opens it, and a wrong number is `invalid`.
-    public var sequence: UInt64
-    public var added: [Key]
-    public var removed: [Key]
+    package var sequence: UInt64
+    package var added: [Key]
+    package var removed: [Key]
 
-    public init(session: UInt64, sequence: UInt64, added: [Key], removed: [Key]) {
+    package init(session: UInt64, sequence: UInt64, added: [Key], removed: [Key]) {
         self.session = session
         self.sequence = sequence
         self.added = added
@@ -352,14 +352,14 @@ public struct ChangeKeySet: Hashable, Sendable {
 
 /// Waits for new states of a session's keys. The response's position resumes nothing: after any failure the
 /// client opens another session. A session ends 10 s after its last request.
-public struct KeySetRequest: Hashable, Sendable {
-    public var session: UInt64
+package struct KeySetRequest: Hashable, Sendable {
+    package var session: UInt64
     /// The session's earlier requests for states; a wrong number is `invalid`.
-    public var sequence: UInt64
+    package var sequence: UInt64
     /// How long the response may wait for a state, in milliseconds, up to 60,000.
-    public var waitMs: UInt32
+    package var waitMs: UInt32
 
-    public init(session: UInt64, sequence: UInt64, waitMs: UInt32) {
+    package init(session: UInt64, sequence: UInt64, waitMs: UInt32) {
         self.session = session
         self.sequence = sequence
         self.waitMs = waitMs

@@ -1,10 +1,10 @@
 // Generated from proto-spec/messages.json by proto-spec/generate.py. Do not edit.
 
 /// Asks which of these partitions the node serves as their primary. It answers from memory.
-public struct ExtentsRequest: Hashable, Sendable {
-    public var partitions: [PartitionID]
+package struct ExtentsRequest: Hashable, Sendable {
+    package var partitions: [PartitionID]
 
-    public init(partitions: [PartitionID]) {
+    package init(partitions: [PartitionID]) {
         self.partitions = partitions
     }
 
@@ -20,10 +20,10 @@ public struct ExtentsRequest: Hashable, Sendable {
 }
 
 /// The requested partitions that the node serves.
-public struct Extents: Hashable, Sendable {
-    public var logs: [ServedLog]
+package struct Extents: Hashable, Sendable {
+    package var logs: [ServedLog]
 
-    public init(logs: [ServedLog]) {
+    package init(logs: [ServedLog]) {
         self.logs = logs
     }
 
@@ -39,13 +39,13 @@ public struct Extents: Hashable, Sendable {
 }
 
 /// A partition's log as its primary reports it.
-public struct ServedLog: Hashable, Sendable {
-    public var partition: PartitionID
+package struct ServedLog: Hashable, Sendable {
+    package var partition: PartitionID
     /// The primary's epoch; one below that of the partition's register is outdated.
-    public var epoch: LogEpoch
-    public var extent: LogExtent
+    package var epoch: LogEpoch
+    package var extent: LogExtent
 
-    public init(partition: PartitionID, epoch: LogEpoch, extent: LogExtent) {
+    package init(partition: PartitionID, epoch: LogEpoch, extent: LogExtent) {
         self.partition = partition
         self.epoch = epoch
         self.extent = extent
@@ -66,11 +66,11 @@ public struct ServedLog: Hashable, Sendable {
 
 /// Asks for a page of the node's own copies of the topics' registers, without values and with tombstones. It
 /// serves to name topics while a scan finds no quorum.
-public struct TopicCopiesRequest: Hashable, Sendable {
+package struct TopicCopiesRequest: Hashable, Sendable {
     /// The `resume_after` of the previous page; empty at first.
-    public var after: [UInt8]
+    package var after: [UInt8]
 
-    public init(after: [UInt8]) {
+    package init(after: [UInt8]) {
         self.after = after
     }
 
@@ -84,11 +84,11 @@ public struct TopicCopiesRequest: Hashable, Sendable {
 }
 
 /// Is like `topicCopiesRequest`, for the registers of queues.
-public struct QueueCopiesRequest: Hashable, Sendable {
+package struct QueueCopiesRequest: Hashable, Sendable {
     /// The `resume_after` of the previous page; empty at first.
-    public var after: [UInt8]
+    package var after: [UInt8]
 
-    public init(after: [UInt8]) {
+    package init(after: [UInt8]) {
         self.after = after
     }
 

@@ -1,23 +1,23 @@
 // Generated from proto-spec/messages.json by proto-spec/generate.py. Do not edit.
 
 /// Ships batches to a follower; without batches it is a heartbeat that reports the high watermark.
-public struct Append: Hashable, Sendable {
-    public var partition: PartitionID
-    public var epoch: LogEpoch
+package struct Append: Hashable, Sendable {
+    package var partition: PartitionID
+    package var epoch: LogEpoch
     /// Where the log of the primary stands before the first batch: the end offset of the batch before it.
-    public var previousEnd: Offset
+    package var previousEnd: Offset
     /// The epoch of the batch before it; 0 at the start of the log.
-    public var previousEpoch: LogEpoch
+    package var previousEpoch: LogEpoch
     /// What the primary has committed.
-    public var highWatermark: Offset
+    package var highWatermark: Offset
     /// First offset that the primary has left.
-    public var firstOffset: Offset
+    package var firstOffset: Offset
     /// What the primary knows of producers whose batches are below its first offset: for a follower that begins
     /// there.
-    public var producers: [ProducerPosition]
-    public var batches: [RecordBatch]
+    package var producers: [ProducerPosition]
+    package var batches: [RecordBatch]
 
-    public init(
+    package init(
         partition: PartitionID, epoch: LogEpoch, previousEnd: Offset, previousEpoch: LogEpoch,
         highWatermark: Offset, firstOffset: Offset, producers: [ProducerPosition] = [], batches: [RecordBatch]
     ) {
@@ -59,18 +59,18 @@ public struct Append: Hashable, Sendable {
 }
 
 /// The last batch that a producer has in a partition: what distinguishes its next one from a duplicate.
-public struct ProducerPosition: Hashable, Sendable {
+package struct ProducerPosition: Hashable, Sendable {
     /// Which producer; never 0.
-    public var producerID: UInt64
+    package var producerID: UInt64
     /// The producer's number of the batch's first record.
-    public var sequence: UInt64
-    public var count: UInt32
+    package var sequence: UInt64
+    package var count: UInt32
     /// Its offset.
-    public var baseOffset: Offset
+    package var baseOffset: Offset
     /// When it was appended, in milliseconds since 1970.
-    public var appendedMs: UInt64
+    package var appendedMs: UInt64
 
-    public init(producerID: UInt64, sequence: UInt64, count: UInt32, baseOffset: Offset, appendedMs: UInt64) {
+    package init(producerID: UInt64, sequence: UInt64, count: UInt32, baseOffset: Offset, appendedMs: UInt64) {
         self.producerID = producerID
         self.sequence = sequence
         self.count = count
@@ -79,7 +79,7 @@ public struct ProducerPosition: Hashable, Sendable {
     }
 
     /// Appends the fields in the protocol's encoding.
-    public func encode(into writer: inout ByteWriter) {
+    package func encode(into writer: inout ByteWriter) {
         writer.integer(producerID)
         writer.integer(sequence)
         writer.integer(count)
@@ -88,7 +88,7 @@ public struct ProducerPosition: Hashable, Sendable {
     }
 
     /// Reads the fields, and throws for one that is out of bounds.
-    public init(from reader: inout ByteReader) throws(WireError) {
+    package init(from reader: inout ByteReader) throws(WireError) {
         producerID = try reader.integer("producer id", min: 1)
         sequence = try reader.integer("sequence")
         count = try reader.integer("count")
@@ -98,19 +98,19 @@ public struct ProducerPosition: Hashable, Sendable {
 }
 
 /// A follower's response to an `append`. One-way, like that.
-public struct Appended: Hashable, Sendable {
-    public var partition: PartitionID
+package struct Appended: Hashable, Sendable {
+    package var partition: PartitionID
     /// The epoch of the request, or the higher one that this replica knows: then the sender is no primary any more.
-    public var epoch: LogEpoch
+    package var epoch: LogEpoch
     /// The replica's present log.
-    public var logID: LogID
+    package var logID: LogID
     /// Whether the batch before the shipped ones stands in this log too.
-    public var matched: Bool
+    package var matched: Bool
     /// Matched: the durable end of what is known to agree with the primary's log. Not matched: where the primary
     /// should try next, which is not above the end of this log.
-    public var end: Offset
+    package var end: Offset
 
-    public init(partition: PartitionID, epoch: LogEpoch, logID: LogID, matched: Bool, end: Offset) {
+    package init(partition: PartitionID, epoch: LogEpoch, logID: LogID, matched: Bool, end: Offset) {
         self.partition = partition
         self.epoch = epoch
         self.logID = logID
@@ -136,10 +136,10 @@ public struct Appended: Hashable, Sendable {
 }
 
 /// The configuration of the partition has changed: the receiver reads it. One-way.
-public struct Reconfigured: Hashable, Sendable {
-    public var partition: PartitionID
+package struct Reconfigured: Hashable, Sendable {
+    package var partition: PartitionID
 
-    public init(partition: PartitionID) {
+    package init(partition: PartitionID) {
         self.partition = partition
     }
 
@@ -153,12 +153,12 @@ public struct Reconfigured: Hashable, Sendable {
 }
 
 /// Asks a member of the in-sync set where its log ends. One-way.
-public struct LogQuery: Hashable, Sendable {
-    public var partition: PartitionID
+package struct LogQuery: Hashable, Sendable {
+    package var partition: PartitionID
     /// Repeated in the response, so that the candidate ignores responses to earlier queries.
-    public var round: UInt64
+    package var round: UInt64
 
-    public init(partition: PartitionID, round: UInt64) {
+    package init(partition: PartitionID, round: UInt64) {
         self.partition = partition
         self.round = round
     }
@@ -175,19 +175,19 @@ public struct LogQuery: Hashable, Sendable {
 }
 
 /// Where a replica's log ends. One-way, like `logQuery`.
-public struct LogState: Hashable, Sendable {
-    public var partition: PartitionID
-    public var round: UInt64
+package struct LogState: Hashable, Sendable {
+    package var partition: PartitionID
+    package var round: UInt64
     /// The replica's present log.
-    public var logID: LogID
+    package var logID: LogID
     /// The epoch of the last batch; 0 when the log has none.
-    public var lastEpoch: LogEpoch
+    package var lastEpoch: LogEpoch
     /// The offset after the last batch.
-    public var end: Offset
+    package var end: Offset
     /// False while the replica is read-only, damaged or shutting down.
-    public var canLead: Bool
+    package var canLead: Bool
 
-    public init(
+    package init(
         partition: PartitionID, round: UInt64, logID: LogID, lastEpoch: LogEpoch, end: Offset, canLead: Bool
     ) {
         self.partition = partition
@@ -219,16 +219,16 @@ public struct LogState: Hashable, Sendable {
 
 /// Asks for copies of batches that are damaged in the sender's log. One-way. A node without a log of the
 /// partition ignores it.
-public struct BatchQuery: Hashable, Sendable {
-    public var partition: PartitionID
+package struct BatchQuery: Hashable, Sendable {
+    package var partition: PartitionID
     /// The first damaged offset.
-    public var offset: Offset
+    package var offset: Offset
     /// The offset after the damaged batches.
-    public var end: Offset
+    package var end: Offset
     /// Asks the receiver to read its whole log, so that a later response can say `verified`.
-    public var wantsVerification: Bool
+    package var wantsVerification: Bool
 
-    public init(partition: PartitionID, offset: Offset, end: Offset, wantsVerification: Bool) {
+    package init(partition: PartitionID, offset: Offset, end: Offset, wantsVerification: Bool) {
         self.partition = partition
         self.offset = offset
         self.end = end
@@ -252,15 +252,15 @@ public struct BatchQuery: Hashable, Sendable {
 
 /// The first intact batches that the sender has in the range of a `batchQuery`; there may be none. One-way,
 /// like that.
-public struct BatchCopies: Hashable, Sendable {
-    public var partition: PartitionID
+package struct BatchCopies: Hashable, Sendable {
+    package var partition: PartitionID
     /// That of the query.
-    public var offset: Offset
+    package var offset: Offset
     /// Whether the sender has just read its whole log and found no damage.
-    public var isVerified: Bool
-    public var batches: [RecordBatch]
+    package var isVerified: Bool
+    package var batches: [RecordBatch]
 
-    public init(partition: PartitionID, offset: Offset, isVerified: Bool, batches: [RecordBatch]) {
+    package init(partition: PartitionID, offset: Offset, isVerified: Bool, batches: [RecordBatch]) {
         self.partition = partition
         self.offset = offset
         self.isVerified = isVerified
@@ -286,13 +286,13 @@ public struct BatchCopies: Hashable, Sendable {
 
 /// One-way, repeated while the sender is short of disk space: its peers then refuse the writes that would need
 /// it.
-public struct SpaceReport: Hashable, Sendable {
+package struct SpaceReport: Hashable, Sendable {
     /// Whether the sender's disk is full or has failed.
-    public var isReadOnly: Bool
+    package var isReadOnly: Bool
     /// How much of their budget the stored outcomes take; 0 while that restricts nothing.
-    public var outcomePercent: UInt8
+    package var outcomePercent: UInt8
 
-    public init(isReadOnly: Bool, outcomePercent: UInt8) {
+    package init(isReadOnly: Bool, outcomePercent: UInt8) {
         self.isReadOnly = isReadOnly
         self.outcomePercent = outcomePercent
     }
@@ -310,11 +310,11 @@ public struct SpaceReport: Hashable, Sendable {
 
 /// One-way, once a second while the sender has no connection to a living node, and when that changes: its peers
 /// then choose primaries that reach enough replicas.
-public struct LinkReport: Hashable, Sendable {
+package struct LinkReport: Hashable, Sendable {
     /// The living nodes that the sender has no connection to.
-    public var unreached: [NodeID]
+    package var unreached: [NodeID]
 
-    public init(unreached: [NodeID]) {
+    package init(unreached: [NodeID]) {
         self.unreached = unreached
     }
 

@@ -1,7 +1,7 @@
 // Generated from proto-spec/messages.json by proto-spec/generate.py. Do not edit.
 
 /// The content of a frame.
-public enum Message: Hashable, Sendable {
+package enum Message: Hashable, Sendable {
     /// Opens a connection.
     indirect case hello(Hello)
     /// Says what was agreed, who listens, and over which nonce the other side must prove itself.
@@ -265,7 +265,7 @@ public enum Message: Hashable, Sendable {
     indirect case spans(Spans)
 
     /// Its number on the wire.
-    public var type: MessageType {
+    package var type: MessageType {
         switch self {
         case .hello: .hello
         case .challenge: .challenge

@@ -1,11 +1,11 @@
 // Generated from proto-spec/messages.json by proto-spec/generate.py. Do not edit.
 
 /// Lets the node ping all others.
-public struct ReachRequest: Hashable, Sendable {
+package struct ReachRequest: Hashable, Sendable {
     /// How long to wait for the slowest answer, in milliseconds, up to 60,000.
-    public var waitMs: UInt32
+    package var waitMs: UInt32
 
-    public init(waitMs: UInt32) {
+    package init(waitMs: UInt32) {
         self.waitMs = waitMs
     }
 
@@ -129,11 +129,11 @@ extension About {
 }
 
 /// Asks for the latest events, as the log has them from `info` on.
-public struct EventsRequest: Hashable, Sendable {
+package struct EventsRequest: Hashable, Sendable {
     /// The number of the last event known; 0 for all that the node keeps.
-    public var after: UInt64
+    package var after: UInt64
 
-    public init(after: UInt64) {
+    package init(after: UInt64) {
         self.after = after
     }
 
@@ -201,11 +201,11 @@ extension Events {
 }
 
 /// Asks for the statistics of the last hour.
-public struct HistoryRequest: Hashable, Sendable {
+package struct HistoryRequest: Hashable, Sendable {
     /// The time of the last sample known, in milliseconds since 1970; 0 for all that the node keeps.
-    public var afterMs: UInt64
+    package var afterMs: UInt64
 
-    public init(afterMs: UInt64) {
+    package init(afterMs: UInt64) {
         self.afterMs = afterMs
     }
 
@@ -277,11 +277,11 @@ extension History {
 }
 
 /// Asks for what the node has recorded of a trace.
-public struct TraceRequest: Hashable, Sendable {
+package struct TraceRequest: Hashable, Sendable {
     /// Zero for the slowest requests of late, one span each.
-    public var trace: TraceID
+    package var trace: TraceID
 
-    public init(trace: TraceID) {
+    package init(trace: TraceID) {
         self.trace = trace
     }
 
@@ -307,10 +307,10 @@ extension TraceID {
 }
 
 /// Recorded parts of traces. Also one-way, from a client that has a part in the trace: the node keeps it.
-public struct Spans: Hashable, Sendable {
-    public var spans: [Span]
+package struct Spans: Hashable, Sendable {
+    package var spans: [Span]
 
-    public init(spans: [Span]) {
+    package init(spans: [Span]) {
         self.spans = spans
     }
 

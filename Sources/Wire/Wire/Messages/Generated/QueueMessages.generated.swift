@@ -3,15 +3,15 @@
 /// Changes what a node signals to a session. A subject is a topic's id, the XXH64 of a topic's register key, or
 /// that of the prefix of a queue's registers. Adding a topic's id signals the ends of the partitions that the
 /// node leads.
-public struct ChangeInterests: Hashable, Sendable {
+package struct ChangeInterests: Hashable, Sendable {
     /// Chosen at random by the client.
-    public var session: UInt64
+    package var session: UInt64
     /// The session's earlier changes; 0 opens it, and a wrong number is `invalid`.
-    public var sequence: UInt64
-    public var added: [UInt64]
-    public var removed: [UInt64]
+    package var sequence: UInt64
+    package var added: [UInt64]
+    package var removed: [UInt64]
 
-    public init(session: UInt64, sequence: UInt64, added: [UInt64], removed: [UInt64]) {
+    package init(session: UInt64, sequence: UInt64, added: [UInt64], removed: [UInt64]) {
         self.session = session
         self.sequence = sequence
         self.added = added
@@ -39,14 +39,14 @@ public struct ChangeInterests: Hashable, Sendable {
 
 /// Waits for the signals of a session. After any failure the client opens another session, and reads what it
 /// may have missed.
-public struct SignalRequest: Hashable, Sendable {
-    public var session: UInt64
+package struct SignalRequest: Hashable, Sendable {
+    package var session: UInt64
     /// The session's earlier requests for signals; a wrong number is `invalid`.
-    public var sequence: UInt64
+    package var sequence: UInt64
     /// How long the response may wait for a signal, in milliseconds, up to 30,000.
-    public var waitMs: UInt32
+    package var waitMs: UInt32
 
-    public init(session: UInt64, sequence: UInt64, waitMs: UInt32) {
+    package init(session: UInt64, sequence: UInt64, waitMs: UInt32) {
         self.session = session
         self.sequence = sequence
         self.waitMs = waitMs
@@ -66,11 +66,11 @@ public struct SignalRequest: Hashable, Sendable {
 }
 
 /// What has changed since the session's previous response.
-public struct Signals: Hashable, Sendable {
-    public var ends: [LogEnd]
-    public var versions: [KeyVersion]
+package struct Signals: Hashable, Sendable {
+    package var ends: [LogEnd]
+    package var versions: [KeyVersion]
 
-    public init(ends: [LogEnd] = [], versions: [KeyVersion] = []) {
+    package init(ends: [LogEnd] = [], versions: [KeyVersion] = []) {
         self.ends = ends
         self.versions = versions
     }
@@ -92,11 +92,11 @@ public struct Signals: Hashable, Sendable {
 
 extension Signals {
     /// How far a partition can be read.
-    public struct LogEnd: Hashable, Sendable {
-        public var partition: PartitionID
-        public var highWatermark: Offset
+    package struct LogEnd: Hashable, Sendable {
+        package var partition: PartitionID
+        package var highWatermark: Offset
 
-        public init(partition: PartitionID, highWatermark: Offset) {
+        package init(partition: PartitionID, highWatermark: Offset) {
             self.partition = partition
             self.highWatermark = highWatermark
         }
@@ -115,11 +115,11 @@ extension Signals {
 
 extension Signals {
     /// A version that one replica has accepted, and that a quorum may never hold.
-    public struct KeyVersion: Hashable, Sendable {
-        public var key: Key
-        public var version: Ballot
+    package struct KeyVersion: Hashable, Sendable {
+        package var key: Key
+        package var version: Ballot
 
-        public init(key: Key, version: Ballot) {
+        package init(key: Key, version: Ballot) {
             self.key = key
             self.version = version
         }
@@ -137,11 +137,11 @@ extension Signals {
 }
 
 /// Deletes the topic with this id, or its remaining partitions, and never a later topic of the same name.
-public struct DeleteIncarnation: Hashable, Sendable {
-    public var name: String
-    public var id: TopicID
+package struct DeleteIncarnation: Hashable, Sendable {
+    package var name: String
+    package var id: TopicID
 
-    public init(name: String, id: TopicID) {
+    package init(name: String, id: TopicID) {
         self.name = name
         self.id = id
     }

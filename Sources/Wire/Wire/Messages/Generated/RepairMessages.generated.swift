@@ -1,14 +1,14 @@
 // Generated from proto-spec/messages.json by proto-spec/generate.py. Do not edit.
 
 /// Asks for the registers of a range.
-public struct RangeRequest: Hashable, Sendable {
-    public var range: TokenRange
+package struct RangeRequest: Hashable, Sendable {
+    package var range: TokenRange
     /// The last key of the page before; none for the first page.
-    public var after: Key?
+    package var after: Key?
     /// At most this many registers, 1 to 1,000.
-    public var limit: UInt32
+    package var limit: UInt32
 
-    public init(range: TokenRange, after: Key?, limit: UInt32) {
+    package init(range: TokenRange, after: Key?, limit: UInt32) {
         self.range = range
         self.after = after
         self.limit = limit
@@ -30,13 +30,13 @@ public struct RangeRequest: Hashable, Sendable {
 }
 
 /// A page of a replica's registers with their promises.
-public struct RangePage: Hashable, Sendable {
+package struct RangePage: Hashable, Sendable {
     /// In the order of their tokens from the beginning of the range on, then of their keys.
-    public var items: [Item]
+    package var items: [Item]
     /// Whether there are more behind the last one.
-    public var hasMore: Bool
+    package var hasMore: Bool
 
-    public init(items: [Item], hasMore: Bool) {
+    package init(items: [Item], hasMore: Bool) {
         self.items = items
         self.hasMore = hasMore
     }
@@ -55,12 +55,12 @@ public struct RangePage: Hashable, Sendable {
 }
 
 /// Asks for a Merkle tree (hashing.md).
-public struct TreeRequest: Hashable, Sendable {
-    public var range: TokenRange
+package struct TreeRequest: Hashable, Sendable {
+    package var range: TokenRange
     /// How many leaves, 1 to 1,024.
-    public var leaves: UInt16
+    package var leaves: UInt16
 
-    public init(range: TokenRange, leaves: UInt16) {
+    package init(range: TokenRange, leaves: UInt16) {
         self.range = range
         self.leaves = leaves
     }
@@ -78,11 +78,11 @@ public struct TreeRequest: Hashable, Sendable {
 
 /// The leaves of a tree. A leaf is the exclusive or of the hashes of its registers, each XXH64 of the key, the
 /// accepted ballot's time and its node; registers without an accepted cell do not count.
-public struct Tree: Hashable, Sendable {
+package struct Tree: Hashable, Sendable {
     /// In order; 0 for a leaf without registers.
-    public var leaves: [UInt64]
+    package var leaves: [UInt64]
 
-    public init(leaves: [UInt64]) {
+    package init(leaves: [UInt64]) {
         self.leaves = leaves
     }
 
@@ -98,12 +98,12 @@ public struct Tree: Hashable, Sendable {
 }
 
 /// Cells that may be dropped for good.
-public struct Collect: Hashable, Sendable {
-    public var items: [Item]
+package struct Collect: Hashable, Sendable {
+    package var items: [Item]
     /// False asks whether the receiver agrees, true orders to drop them.
-    public var isAgreed: Bool
+    package var isAgreed: Bool
 
-    public init(items: [Item], isAgreed: Bool) {
+    package init(items: [Item], isAgreed: Bool) {
         self.items = items
         self.isAgreed = isAgreed
     }
@@ -123,12 +123,12 @@ public struct Collect: Hashable, Sendable {
 
 extension Collect {
     /// A cell to drop.
-    public struct Item: Hashable, Sendable {
-        public var key: Key
+    package struct Item: Hashable, Sendable {
+        package var key: Key
         /// The ballot under which every replica must have accepted it.
-        public var ballot: Ballot
+        package var ballot: Ballot
 
-        public init(key: Key, ballot: Ballot) {
+        package init(key: Key, ballot: Ballot) {
             self.key = key
             self.ballot = ballot
         }
@@ -146,12 +146,12 @@ extension Collect {
 }
 
 /// Says for each item of a `collect` whether the replica agrees.
-public struct Collected: Hashable, Sendable {
+package struct Collected: Hashable, Sendable {
     /// In the order of the request: it holds just this cell, and the cell and its promise are past the grace
     /// period.
-    public var confirmed: [Bool]
+    package var confirmed: [Bool]
 
-    public init(confirmed: [Bool]) {
+    package init(confirmed: [Bool]) {
         self.confirmed = confirmed
     }
 
@@ -167,11 +167,11 @@ public struct Collected: Hashable, Sendable {
 }
 
 /// Begins a repair, or asks how far it is.
-public struct RepairRequest: Hashable, Sendable {
+package struct RepairRequest: Hashable, Sendable {
     /// False only reports; a repair that is under way goes on.
-    public var begin: Bool
+    package var begin: Bool
 
-    public init(begin: Bool) {
+    package init(begin: Bool) {
         self.begin = begin
     }
 
@@ -242,13 +242,13 @@ public struct RepairStatus: Hashable, Sendable {
 
 /// The first request on a bulk connection; sent one-way when the sender has a new mark. A node uses no other
 /// message about keys or topics from a peer before this one.
-public struct Marks: Hashable, Sendable {
+package struct Marks: Hashable, Sendable {
     /// The sender's latest durable mark; none until it has checked the receiver's `yours`.
-    public var own: ProgressMark?
+    package var own: ProgressMark?
     /// The latest mark that the sender remembers of the receiver.
-    public var yours: ProgressMark?
+    package var yours: ProgressMark?
 
-    public init(own: ProgressMark?, yours: ProgressMark?) {
+    package init(own: ProgressMark?, yours: ProgressMark?) {
         self.own = own
         self.yours = yours
     }
@@ -270,15 +270,15 @@ public struct Marks: Hashable, Sendable {
 
 /// How far a node's disk has come. Its peers store the mark, so that they can notice an older image of that
 /// disk.
-public struct ProgressMark: Hashable, Sendable {
+package struct ProgressMark: Hashable, Sendable {
     /// How often the node has lost its data. Marks of earlier eras describe data that it has recovered since.
-    public var era: UInt64
+    package var era: UInt64
     /// The start of the node that made the mark: a random number, so that two starts from one image differ.
-    public var run: UInt64
+    package var run: UInt64
     /// Grows whenever the node has stored something, across restarts.
-    public var step: UInt64
+    package var step: UInt64
 
-    public init(era: UInt64, run: UInt64, step: UInt64) {
+    package init(era: UInt64, run: UInt64, step: UInt64) {
         self.era = era
         self.run = run
         self.step = step

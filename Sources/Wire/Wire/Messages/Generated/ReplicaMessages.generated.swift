@@ -1,11 +1,11 @@
 // Generated from proto-spec/messages.json by proto-spec/generate.py. Do not edit.
 
 /// Phase 1 of Paxos: asks a replica to refuse accepts below a ballot.
-public struct Prepare: Hashable, Sendable {
-    public var key: Key
-    public var ballot: Ballot
+package struct Prepare: Hashable, Sendable {
+    package var key: Key
+    package var ballot: Ballot
 
-    public init(key: Key, ballot: Ballot) {
+    package init(key: Key, ballot: Ballot) {
         self.key = key
         self.ballot = ballot
     }
@@ -22,13 +22,13 @@ public struct Prepare: Hashable, Sendable {
 }
 
 /// A replica's state of one key, in response to a `prepare` or, as `replicaState`, to a `replicaRead`.
-public struct ReplicaState: Hashable, Sendable {
+package struct ReplicaState: Hashable, Sendable {
     /// What it has accepted last.
-    public var accepted: AcceptedCell?
+    package var accepted: AcceptedCell?
     /// Its promise; only reported to reads that ask a quorum for the highest ballot.
-    public var promised: Ballot
+    package var promised: Ballot
 
-    public init(accepted: AcceptedCell?, promised: Ballot) {
+    package init(accepted: AcceptedCell?, promised: Ballot) {
         self.accepted = accepted
         self.promised = promised
     }
@@ -47,15 +47,15 @@ public struct ReplicaState: Hashable, Sendable {
 }
 
 /// Phase 2 of Paxos: asks a replica to store a cell under a ballot.
-public struct Accept: Hashable, Sendable {
-    public var key: Key
-    public var ballot: Ballot
-    public var cell: Cell
+package struct Accept: Hashable, Sendable {
+    package var key: Key
+    package var ballot: Ballot
+    package var cell: Cell
     /// A later ballot that the replica is asked to promise along with its acceptance, for the proposer's next
     /// change.
-    public var next: Ballot?
+    package var next: Ballot?
 
-    public init(key: Key, ballot: Ballot, cell: Cell, next: Ballot?) {
+    package init(key: Key, ballot: Ballot, cell: Cell, next: Ballot?) {
         self.key = key
         self.ballot = ballot
         self.cell = cell
@@ -80,11 +80,11 @@ public struct Accept: Hashable, Sendable {
 }
 
 /// A replica's yes to an accept.
-public struct AcceptedReply: Hashable, Sendable {
+package struct AcceptedReply: Hashable, Sendable {
     /// Whether the next ballot that was asked for is promised. Never so for a duplicate.
-    public var nextPromised: Bool
+    package var nextPromised: Bool
 
-    public init(nextPromised: Bool) {
+    package init(nextPromised: Bool) {
         self.nextPromised = nextPromised
     }
 
@@ -98,12 +98,12 @@ public struct AcceptedReply: Hashable, Sendable {
 }
 
 /// A replica's no to a prepare or an accept.
-public struct RefusedReply: Hashable, Sendable {
-    public var promised: Ballot
+package struct RefusedReply: Hashable, Sendable {
+    package var promised: Ballot
     /// Under which ballot it has accepted last; zero for never.
-    public var acceptedBallot: Ballot
+    package var acceptedBallot: Ballot
 
-    public init(promised: Ballot, acceptedBallot: Ballot) {
+    package init(promised: Ballot, acceptedBallot: Ballot) {
         self.promised = promised
         self.acceptedBallot = acceptedBallot
     }
@@ -120,16 +120,16 @@ public struct RefusedReply: Hashable, Sendable {
 }
 
 /// A `replicaScan` whose page may omit registers that have been dead for long.
-public struct LiveScan: Hashable, Sendable {
-    public var prefix: [UInt8]
-    public var after: [UInt8]
-    public var limit: UInt32
-    public var keysOnly: Bool
-    public var isDescending: Bool
+package struct LiveScan: Hashable, Sendable {
+    package var prefix: [UInt8]
+    package var after: [UInt8]
+    package var limit: UInt32
+    package var keysOnly: Bool
+    package var isDescending: Bool
     /// A deleted or expired register without an intent may be omitted if its ballots and its expiry are earlier.
-    public var deadBeforeMs: UInt64
+    package var deadBeforeMs: UInt64
 
-    public init(
+    package init(
         prefix: [UInt8], after: [UInt8], limit: UInt32, keysOnly: Bool, isDescending: Bool, deadBeforeMs: UInt64
     ) {
         self.prefix = prefix
@@ -160,12 +160,12 @@ public struct LiveScan: Hashable, Sendable {
 }
 
 /// A replica's own page of a scan, tombstones and expired cells included.
-public struct ReplicaPage: Hashable, Sendable {
-    public var items: [Item]
+package struct ReplicaPage: Hashable, Sendable {
+    package var items: [Item]
     /// Whether there are keys of the prefix behind the last item.
-    public var hasMore: Bool
+    package var hasMore: Bool
 
-    public init(items: [Item], hasMore: Bool) {
+    package init(items: [Item], hasMore: Bool) {
         self.items = items
         self.hasMore = hasMore
     }
@@ -185,11 +185,11 @@ public struct ReplicaPage: Hashable, Sendable {
 
 extension ReplicaPage {
     /// A key and what this replica has accepted for it.
-    public struct Item: Hashable, Sendable {
-        public var key: Key
-        public var accepted: AcceptedCell
+    package struct Item: Hashable, Sendable {
+        package var key: Key
+        package var accepted: AcceptedCell
 
-        public init(key: Key, accepted: AcceptedCell) {
+        package init(key: Key, accepted: AcceptedCell) {
             self.key = key
             self.accepted = accepted
         }
@@ -207,10 +207,10 @@ extension ReplicaPage {
 }
 
 /// Notifies a replica of an interest in a prefix, which lapses unless it is reported again.
-public struct Subscribe: Hashable, Sendable {
-    public var prefix: [UInt8]
+package struct Subscribe: Hashable, Sendable {
+    package var prefix: [UInt8]
 
-    public init(prefix: [UInt8]) {
+    package init(prefix: [UInt8]) {
         self.prefix = prefix
     }
 
@@ -224,11 +224,11 @@ public struct Subscribe: Hashable, Sendable {
 }
 
 /// A replica's answer to an interest.
-public struct Subscribed: Hashable, Sendable {
+package struct Subscribed: Hashable, Sendable {
     /// Whether it had the interest already: if not, changes may have gone by untold.
-    public var wasKnown: Bool
+    package var wasKnown: Bool
 
-    public init(wasKnown: Bool) {
+    package init(wasKnown: Bool) {
         self.wasKnown = wasKnown
     }
 
@@ -242,10 +242,10 @@ public struct Subscribed: Hashable, Sendable {
 }
 
 /// Keys for which the replica has accepted something, to those with an interest. One-way.
-public struct ChangedKeys: Hashable, Sendable {
-    public var keys: [Key]
+package struct ChangedKeys: Hashable, Sendable {
+    package var keys: [Key]
 
-    public init(keys: [Key]) {
+    package init(keys: [Key]) {
         self.keys = keys
     }
 

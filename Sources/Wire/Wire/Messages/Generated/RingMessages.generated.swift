@@ -2,10 +2,10 @@
 
 /// Proposes the first ring, if the sender has the lowest id among its members. Any other node without a ring
 /// sends one of itself alone, to ask for the ring in force.
-public struct BootstrapRequest: Hashable, Sendable {
-    public var ring: Ring
+package struct BootstrapRequest: Hashable, Sendable {
+    package var ring: Ring
 
-    public init(ring: Ring) {
+    package init(ring: Ring) {
         self.ring = ring
     }
 
@@ -19,13 +19,13 @@ public struct BootstrapRequest: Hashable, Sendable {
 }
 
 /// An initial member's durable vote. One-way, like `bootstrapRequest`.
-public struct BootstrapVote: Hashable, Sendable {
+package struct BootstrapVote: Hashable, Sendable {
     /// Whether it voted for the proposed ring; false when it has voted for another or has a ring already.
-    public var agreed: Bool
+    package var agreed: Bool
     /// The ring it has in force, when there is one.
-    public var ring: Ring?
+    package var ring: Ring?
 
-    public init(agreed: Bool, ring: Ring?) {
+    package init(agreed: Bool, ring: Ring?) {
         self.agreed = agreed
         self.ring = ring
     }
@@ -45,11 +45,11 @@ public struct BootstrapVote: Hashable, Sendable {
 
 /// The ring in force. This and `ringRequest` are sent one-way too: a node that sees a lower epoch in a frame
 /// reports its ring, one that sees a higher epoch asks for it.
-public struct RingState: Hashable, Sendable {
+package struct RingState: Hashable, Sendable {
     /// The ring in force; none before the bootstrap.
-    public var ring: Ring?
+    package var ring: Ring?
 
-    public init(ring: Ring?) {
+    package init(ring: Ring?) {
         self.ring = ring
     }
 
@@ -65,11 +65,11 @@ public struct RingState: Hashable, Sendable {
 }
 
 /// The sender holds everything that the next layout gives it. One-way.
-public struct RangesTransferred: Hashable, Sendable {
+package struct RangesTransferred: Hashable, Sendable {
     /// The joint epoch.
-    public var epoch: Epoch
+    package var epoch: Epoch
 
-    public init(epoch: Epoch) {
+    package init(epoch: Epoch) {
         self.epoch = epoch
     }
 
@@ -84,12 +84,12 @@ public struct RangesTransferred: Hashable, Sendable {
 
 /// Changes the ring. Refused with `ringBusy` while another change is under way, and with `ringRefused` when it
 /// cannot be done safely or makes no sense.
-public struct ChangeRing: Hashable, Sendable {
-    public var change: RingChange
+package struct ChangeRing: Hashable, Sendable {
+    package var change: RingChange
     /// Only report what it would do.
-    public var dryRun: Bool
+    package var dryRun: Bool
 
-    public init(change: RingChange, dryRun: Bool) {
+    package init(change: RingChange, dryRun: Bool) {
         self.change = change
         self.dryRun = dryRun
     }
@@ -224,10 +224,10 @@ extension TokenRange {
 
 /// Forgets a member that is dead or has left and is not in the ring; `invalid` when nobody is called so,
 /// `ringRefused` when it lives or is in the ring.
-public struct ForgetMember: Hashable, Sendable {
-    public var node: String
+package struct ForgetMember: Hashable, Sendable {
+    package var node: String
 
-    public init(node: String) {
+    package init(node: String) {
         self.node = node
     }
 
@@ -241,14 +241,14 @@ public struct ForgetMember: Hashable, Sendable {
 }
 
 /// One-way, from a node whose disk is slow: asks a peer to sync its journal and then send `diskProbed`.
-public struct DiskProbe: Hashable, Sendable {
+package struct DiskProbe: Hashable, Sendable {
     /// The sender's number for this probe; 0 asks for no sync.
-    public var round: UInt64
+    package var round: UInt64
     /// Whether the sender has withdrawn: its peers then lead its partitions and form quorums without it, for as
     /// long as it repeats this.
-    public var isWithdrawn: Bool
+    package var isWithdrawn: Bool
 
-    public init(round: UInt64, isWithdrawn: Bool) {
+    package init(round: UInt64, isWithdrawn: Bool) {
         self.round = round
         self.isWithdrawn = isWithdrawn
     }
@@ -265,13 +265,13 @@ public struct DiskProbe: Hashable, Sendable {
 }
 
 /// One-way: answers a `diskProbe` once the sender's journal is synced.
-public struct DiskProbed: Hashable, Sendable {
+package struct DiskProbed: Hashable, Sendable {
     /// That of the probe.
-    public var round: UInt64
+    package var round: UInt64
     /// How long the sender's last or current sync had taken when the probe arrived, in milliseconds.
-    public var syncMs: UInt32
+    package var syncMs: UInt32
 
-    public init(round: UInt64, syncMs: UInt32) {
+    package init(round: UInt64, syncMs: UInt32) {
         self.round = round
         self.syncMs = syncMs
     }
@@ -288,15 +288,15 @@ public struct DiskProbed: Hashable, Sendable {
 }
 
 /// One-way, after each measured round trip to a far peer, and to all peers while the sender is distant.
-public struct DistanceReport: Hashable, Sendable {
+package struct DistanceReport: Hashable, Sendable {
     /// The round trip within which the sender reaches a quorum for every key, in milliseconds; the largest value if
     /// it reaches none.
-    public var quorumMs: UInt32
+    package var quorumMs: UInt32
     /// Whether the sender is many times farther from a quorum than its peers: it then trails, and coordinates keys
     /// last.
-    public var isDistant: Bool
+    package var isDistant: Bool
 
-    public init(quorumMs: UInt32, isDistant: Bool) {
+    package init(quorumMs: UInt32, isDistant: Bool) {
         self.quorumMs = quorumMs
         self.isDistant = isDistant
     }
@@ -313,10 +313,10 @@ public struct DistanceReport: Hashable, Sendable {
 }
 
 /// The nodes that a client should ask last, so that all clients agree on a key's coordinator.
-public struct DistantNodes: Hashable, Sendable {
-    public var nodes: [NodeID]
+package struct DistantNodes: Hashable, Sendable {
+    package var nodes: [NodeID]
 
-    public init(nodes: [NodeID]) {
+    package init(nodes: [NodeID]) {
         self.nodes = nodes
     }
 
@@ -332,14 +332,14 @@ public struct DistantNodes: Hashable, Sendable {
 }
 
 /// One-way, once a second while the sender writes or trails: nodes compare their disks by it.
-public struct DiskReport: Hashable, Sendable {
+package struct DiskReport: Hashable, Sendable {
     /// The median of the sender's latest syncs, in microseconds.
-    public var syncUs: UInt32
+    package var syncUs: UInt32
     /// Whether the sender trails: primaries then keep it out of the in-sync sets that can spare it, for as long as
     /// it repeats this.
-    public var isTrailing: Bool
+    package var isTrailing: Bool
 
-    public init(syncUs: UInt32, isTrailing: Bool) {
+    package init(syncUs: UInt32, isTrailing: Bool) {
         self.syncUs = syncUs
         self.isTrailing = isTrailing
     }

@@ -2,13 +2,13 @@
 
 /// Shows frames of the node as they pass. The first request of a connection begins the tap; it ends with the
 /// connection, or when nothing is asked for a minute.
-public struct TapRequest: Hashable, Sendable {
+package struct TapRequest: Hashable, Sendable {
     /// What to show; none to go on as before.
-    public var filter: TapFilter?
+    package var filter: TapFilter?
     /// How long to wait for a frame, in milliseconds, up to 60,000.
-    public var waitMs: UInt32
+    package var waitMs: UInt32
 
-    public init(filter: TapFilter?, waitMs: UInt32) {
+    package init(filter: TapFilter?, waitMs: UInt32) {
         self.filter = filter
         self.waitMs = waitMs
     }
@@ -27,25 +27,25 @@ public struct TapRequest: Hashable, Sendable {
 }
 
 /// Which frames a tap shows: those that fit every part that is given.
-public struct TapFilter: Hashable, Sendable {
+package struct TapFilter: Hashable, Sendable {
     /// Numbers of messages; empty for all.
-    public var types: [UInt16]
+    package var types: [UInt16]
     /// Name or address of the other side; empty for anybody.
-    public var peer: String
+    package var peer: String
     /// The key, in which an asterisk stands for any bytes; empty for any frame.
-    public var key: [UInt8]
+    package var key: [UInt8]
     /// The topic; 0 for any frame.
-    public var topic: TopicID
+    package var topic: TopicID
     /// The same topic's name, for requests that name it.
-    public var topicName: String
+    package var topicName: String
     /// The smallest frame, in bytes.
-    public var bytesMin: UInt32
+    package var bytesMin: UInt32
     /// Only requests whose answer took at least this long, with the answer, in microseconds.
-    public var slowerUs: UInt32
+    package var slowerUs: UInt32
     /// How much of each frame is sent, in bytes.
-    public var snapBytes: UInt32
+    package var snapBytes: UInt32
 
-    public init(
+    package init(
         types: [UInt16] = [], peer: String = "", key: [UInt8] = [], topic: TopicID = TopicID(0),
         topicName: String = "", bytesMin: UInt32 = 0, slowerUs: UInt32 = 0, snapBytes: UInt32 = snapBytesMax
     ) {
@@ -85,15 +85,15 @@ public struct TapFilter: Hashable, Sendable {
 }
 
 /// Frames that have passed.
-public struct Tapped: Hashable, Sendable {
+package struct Tapped: Hashable, Sendable {
     /// In the order of their passing.
-    public var frames: [Frame]
+    package var frames: [Frame]
     /// Frames that were not looked at since the last answer, to spare the node.
-    public var skipped: UInt64
+    package var skipped: UInt64
     /// Fitting frames that were not kept since the last answer, as too many waited.
-    public var dropped: UInt64
+    package var dropped: UInt64
 
-    public init(frames: [Frame], skipped: UInt64, dropped: UInt64) {
+    package init(frames: [Frame], skipped: UInt64, dropped: UInt64) {
         self.frames = frames
         self.skipped = skipped
         self.dropped = dropped
@@ -116,25 +116,25 @@ public struct Tapped: Hashable, Sendable {
 
 extension Tapped {
     /// A frame as it passed.
-    public struct Frame: Hashable, Sendable {
+    package struct Frame: Hashable, Sendable {
         /// When, in microseconds since 1970.
-        public var timeUs: UInt64
+        package var timeUs: UInt64
         /// As the tapped node sees it.
-        public var direction: Direction
+        package var direction: Direction
         /// The same for all frames of one connection.
-        public var connection: UInt32
+        package var connection: UInt32
         /// Name of the other side.
-        public var peer: String
+        package var peer: String
         /// Its end of the socket.
-        public var address: String
+        package var address: String
         /// Of an answer: microseconds since its request. None when that was not seen.
-        public var latencyUs: UInt32?
+        package var latencyUs: UInt32?
         /// Bytes of the whole frame.
-        public var byteCount: UInt32
+        package var byteCount: UInt32
         /// The frame as on the wire, perhaps cut.
-        public var bytes: [UInt8]
+        package var bytes: [UInt8]
 
-        public init(
+        package init(
             timeUs: UInt64, direction: Direction, connection: UInt32, peer: String, address: String, latencyUs: UInt32?,
             byteCount: UInt32, bytes: [UInt8]
         ) {
@@ -175,11 +175,11 @@ extension Tapped {
 }
 
 /// Counts what passes: by message type, peer, key and topic. The first request of a connection begins it.
-public struct CountRequest: Hashable, Sendable {
+package struct CountRequest: Hashable, Sendable {
     /// Entries wanted of each kind, up to 1,000.
-    public var entries: UInt32
+    package var entries: UInt32
 
-    public init(entries: UInt32) {
+    package init(entries: UInt32) {
         self.entries = entries
     }
 
@@ -193,15 +193,15 @@ public struct CountRequest: Hashable, Sendable {
 }
 
 /// What has passed since the last answer, by message type, peer, key and topic.
-public struct Counts: Hashable, Sendable {
+package struct Counts: Hashable, Sendable {
     /// Milliseconds since the last answer.
-    public var elapsedMs: UInt64
+    package var elapsedMs: UInt64
     /// Frames that were not looked at, to spare the node.
-    public var skipped: UInt64
+    package var skipped: UInt64
     /// Since the last answer, the greatest first.
-    public var counts: [Count]
+    package var counts: [Count]
 
-    public init(elapsedMs: UInt64, skipped: UInt64, counts: [Count]) {
+    package init(elapsedMs: UInt64, skipped: UInt64, counts: [Count]) {
         self.elapsedMs = elapsedMs
         self.skipped = skipped
         self.counts = counts
@@ -224,16 +224,16 @@ public struct Counts: Hashable, Sendable {
 
 extension Counts {
     /// The frames that have one thing in common.
-    public struct Count: Hashable, Sendable {
-        public var kind: Kind
+    package struct Count: Hashable, Sendable {
+        package var kind: Kind
         /// The number of a message, the name of a peer, a key, or the id of a topic, as text.
-        public var name: [UInt8]
-        public var frames: UInt64
-        public var bytes: UInt64
+        package var name: [UInt8]
+        package var frames: UInt64
+        package var bytes: UInt64
         /// By how many frames it may be too high: rare keys share their places.
-        public var error: UInt64
+        package var error: UInt64
 
-        public init(kind: Kind, name: [UInt8], frames: UInt64, bytes: UInt64, error: UInt64) {
+        package init(kind: Kind, name: [UInt8], frames: UInt64, bytes: UInt64, error: UInt64) {
             self.kind = kind
             self.name = name
             self.frames = frames

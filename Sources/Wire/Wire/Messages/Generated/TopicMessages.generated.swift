@@ -1,13 +1,13 @@
 // Generated from proto-spec/messages.json by proto-spec/generate.py. Do not edit.
 
 /// Creates a topic unless it exists. The response describes the new or the existing one.
-public struct CreateTopic: Hashable, Sendable {
+package struct CreateTopic: Hashable, Sendable {
     /// Its name: 1 to 255 bytes of letters, digits, `.`, `_` and `-`.
-    public var name: String
+    package var name: String
     /// How to keep it; only used when it does not exist.
-    public var configuration: TopicConfiguration
+    package var configuration: TopicConfiguration
 
-    public init(name: String, configuration: TopicConfiguration) {
+    package init(name: String, configuration: TopicConfiguration) {
         self.name = name
         self.configuration = configuration
     }
@@ -50,7 +50,7 @@ public struct TopicConfiguration: Hashable, Sendable {
     }
 
     /// Appends the fields in the protocol's encoding.
-    public func encode(into writer: inout ByteWriter) {
+    package func encode(into writer: inout ByteWriter) {
         writer.integer(partitions)
         writer.integer(replicationFactor)
         writer.integer(minInSync)
@@ -60,7 +60,7 @@ public struct TopicConfiguration: Hashable, Sendable {
     }
 
     /// Reads the fields, and throws for one that is out of bounds.
-    public init(from reader: inout ByteReader) throws(WireError) {
+    package init(from reader: inout ByteReader) throws(WireError) {
         partitions = try reader.integer("partitions", min: 1, max: 1_024)
         replicationFactor = try reader.integer("replication factor", min: 1)
         minInSync = try reader.integer("min in sync")
@@ -71,11 +71,11 @@ public struct TopicConfiguration: Hashable, Sendable {
 }
 
 /// Describes topics.
-public struct DescribeTopics: Hashable, Sendable {
+package struct DescribeTopics: Hashable, Sendable {
     /// The topic's name; empty for all.
-    public var name: String
+    package var name: String
 
-    public init(name: String) {
+    package init(name: String) {
         self.name = name
     }
 
@@ -89,10 +89,10 @@ public struct DescribeTopics: Hashable, Sendable {
 }
 
 /// Topics, in the order of their names.
-public struct Topics: Hashable, Sendable {
-    public var topics: [TopicInfo]
+package struct Topics: Hashable, Sendable {
+    package var topics: [TopicInfo]
 
-    public init(topics: [TopicInfo]) {
+    package init(topics: [TopicInfo]) {
         self.topics = topics
     }
 
@@ -217,12 +217,12 @@ public struct LogExtent: Hashable, Sendable {
 }
 
 /// Appends a batch.
-public struct Produce: Hashable, Sendable {
-    public var partition: PartitionID
+package struct Produce: Hashable, Sendable {
+    package var partition: PartitionID
     /// What; its base offset and epoch are set by the primary.
-    public var batch: RecordBatch
+    package var batch: RecordBatch
 
-    public init(partition: PartitionID, batch: RecordBatch) {
+    package init(partition: PartitionID, batch: RecordBatch) {
         self.partition = partition
         self.batch = batch
     }
@@ -239,11 +239,11 @@ public struct Produce: Hashable, Sendable {
 }
 
 /// The batch is on disk on every in-sync replica.
-public struct Produced: Hashable, Sendable {
+package struct Produced: Hashable, Sendable {
     /// Offset of the batch's first record.
-    public var baseOffset: Offset
+    package var baseOffset: Offset
 
-    public init(baseOffset: Offset) {
+    package init(baseOffset: Offset) {
         self.baseOffset = baseOffset
     }
 
@@ -257,16 +257,16 @@ public struct Produced: Hashable, Sendable {
 }
 
 /// Reads records from an offset. When there are none yet, the response waits for some, up to `wait_ms`.
-public struct Fetch: Hashable, Sendable {
-    public var partition: PartitionID
+package struct Fetch: Hashable, Sendable {
+    package var partition: PartitionID
     /// The first offset wanted; 2⁶⁴ − 1 for the present end, and the answer says which that is.
-    public var offset: Offset
+    package var offset: Offset
     /// About how many bytes of batches at most; one batch is always given.
-    public var bytesMax: UInt32
+    package var bytesMax: UInt32
     /// How long the answer may wait for records, in milliseconds, up to 30,000.
-    public var waitMs: UInt32
+    package var waitMs: UInt32
 
-    public init(partition: PartitionID, offset: Offset, bytesMax: UInt32, waitMs: UInt32) {
+    package init(partition: PartitionID, offset: Offset, bytesMax: UInt32, waitMs: UInt32) {
         self.partition = partition
         self.offset = offset
         self.bytesMax = bytesMax
@@ -290,16 +290,16 @@ public struct Fetch: Hashable, Sendable {
 
 /// Batches from a primary. The first may begin below the offset that was asked for: the reader skips its first
 /// records.
-public struct Fetched: Hashable, Sendable {
+package struct Fetched: Hashable, Sendable {
     /// The primary's epoch; a reader drops answers of a lower one than it has seen.
-    public var epoch: LogEpoch
+    package var epoch: LogEpoch
     /// Everything below it may be read.
-    public var highWatermark: Offset
+    package var highWatermark: Offset
     /// First offset left.
-    public var firstOffset: Offset
-    public var batches: [RecordBatch]
+    package var firstOffset: Offset
+    package var batches: [RecordBatch]
 
-    public init(epoch: LogEpoch, highWatermark: Offset, firstOffset: Offset, batches: [RecordBatch]) {
+    package init(epoch: LogEpoch, highWatermark: Offset, firstOffset: Offset, batches: [RecordBatch]) {
         self.epoch = epoch
         self.highWatermark = highWatermark
         self.firstOffset = firstOffset
@@ -365,15 +365,15 @@ public struct OffsetAnswer: Hashable, Sendable {
 /// Makes a node the primary of a partition. Asked of the named node itself, which knows its log; another one
 /// refuses it with `invalid`. A node outside of the in-sync set refuses it with `notInSync` unless *unclean* is
 /// set: its log then becomes the partition's, and what was acknowledged behind its end is lost.
-public struct ElectPrimary: Hashable, Sendable {
-    public var topic: String
-    public var partition: UInt32
+package struct ElectPrimary: Hashable, Sendable {
+    package var topic: String
+    package var partition: UInt32
     /// The node, which is the one that is asked.
-    public var node: NodeID
+    package var node: NodeID
     /// Whether it may be without records that were acknowledged: these are lost then.
-    public var unclean: Bool
+    package var unclean: Bool
 
-    public init(topic: String, partition: UInt32, node: NodeID, unclean: Bool) {
+    package init(topic: String, partition: UInt32, node: NodeID, unclean: Bool) {
         self.topic = topic
         self.partition = partition
         self.node = node

@@ -3,18 +3,18 @@
 /// Checks, reads and writes keys, publishes records and acknowledges deliveries: all of that, or none. Checks
 /// and reads see the state before the writes. Every error but `outcomeUnknown` means that this request did
 /// nothing.
-public struct Transact: Hashable, Sendable {
-    public var checks: [Check]
-    public var reads: [Key]
-    public var writes: [Write]
-    public var batches: [Batch]
-    public var acks: [Ack]
-    public var idempotency: Idempotency?
+package struct Transact: Hashable, Sendable {
+    package var checks: [Check]
+    package var reads: [Key]
+    package var writes: [Write]
+    package var batches: [Batch]
+    package var acks: [Ack]
+    package var idempotency: Idempotency?
     /// A commit stores the outcome of each as if it had come alone, and a refusal stores none. If one has an
     /// outcome already, the error is `idempotencyKeyReused`.
-    public var parts: [Part]
+    package var parts: [Part]
 
-    public init(
+    package init(
         checks: [Check] = [], reads: [Key] = [], writes: [Write] = [], batches: [Batch] = [], acks: [Ack] = [],
         idempotency: Idempotency? = nil, parts: [Part] = []
     ) {
@@ -64,15 +64,15 @@ public struct Transact: Hashable, Sendable {
 
 extension Transact {
     /// What must be true of a key.
-    public struct Check: Hashable, Sendable {
-        public var key: Key
-        public var kind: CheckKind
+    package struct Check: Hashable, Sendable {
+        package var key: Key
+        package var kind: CheckKind
         /// The expected version, or a lock's token; else zero.
-        public var version: Ballot
+        package var version: Ballot
         /// The expected bytes or JSON text; else empty.
-        public var value: [UInt8]
+        package var value: [UInt8]
 
-        public init(key: Key, kind: CheckKind, version: Ballot = .zero, value: [UInt8] = []) {
+        package init(key: Key, kind: CheckKind, version: Ballot = .zero, value: [UInt8] = []) {
             self.key = key
             self.kind = kind
             self.version = version
@@ -97,19 +97,19 @@ extension Transact {
 
 extension Transact {
     /// A change of a key.
-    public struct Write: Hashable, Sendable {
-        public var key: Key
-        public var kind: WriteKind
+    package struct Write: Hashable, Sendable {
+        package var key: Key
+        package var kind: WriteKind
         /// Of a put; else empty.
-        public var value: [UInt8]
+        package var value: [UInt8]
         /// 0: for ever. An increment keeps the expiry of an existing value.
-        public var ttlMs: UInt64?
+        package var ttlMs: UInt64?
         /// Of an increment, in two's complement.
-        public var amount: UInt64
+        package var amount: UInt64
         /// The least result of an increment, in two's complement.
-        public var minimum: UInt64?
+        package var minimum: UInt64?
 
-        public init(
+        package init(
             key: Key, kind: WriteKind, value: [UInt8] = [], ttlMs: UInt64? = nil, amount: UInt64 = 0,
             minimum: UInt64? = nil
         ) {
@@ -145,13 +145,13 @@ extension Transact {
 
 extension Transact {
     /// All records of a transaction for one partition.
-    public struct Batch: Hashable, Sendable {
-        public var partition: PartitionID
+    package struct Batch: Hashable, Sendable {
+        package var partition: PartitionID
         /// Its producer and sequence are ignored.
-        public var batch: RecordBatch
-        public var versions: [VersionHeader]
+        package var batch: RecordBatch
+        package var versions: [VersionHeader]
 
-        public init(partition: PartitionID, batch: RecordBatch, versions: [VersionHeader] = []) {
+        package init(partition: PartitionID, batch: RecordBatch, versions: [VersionHeader] = []) {
             self.partition = partition
             self.batch = batch
             self.versions = versions
@@ -175,13 +175,13 @@ extension Transact {
 
 extension Transact {
     /// Gives a record the header `version`, with the new version of a written key as 32 hexadecimal digits.
-    public struct VersionHeader: Hashable, Sendable {
+    package struct VersionHeader: Hashable, Sendable {
         /// Its index in the batch.
-        public var record: UInt16
+        package var record: UInt16
         /// An index in `writes`.
-        public var write: UInt16
+        package var write: UInt16
 
-        public init(record: UInt16, write: UInt16) {
+        package init(record: UInt16, write: UInt16) {
             self.record = record
             self.write = write
         }
@@ -200,13 +200,13 @@ extension Transact {
 
 extension Transact {
     /// Acknowledges one delivery of a queue.
-    public struct Ack: Hashable, Sendable {
+    package struct Ack: Hashable, Sendable {
         /// The register of the queue's partition.
-        public var key: Key
-        public var offset: Offset
-        public var token: UInt64
+        package var key: Key
+        package var offset: Offset
+        package var token: UInt64
 
-        public init(key: Key, offset: Offset, token: UInt64) {
+        package init(key: Key, offset: Offset, token: UInt64) {
             self.key = key
             self.offset = offset
             self.token = token
@@ -228,13 +228,13 @@ extension Transact {
 
 extension Transact {
     /// Where the outcome of a transaction is kept for 24 hours.
-    public struct Idempotency: Hashable, Sendable {
+    package struct Idempotency: Hashable, Sendable {
         /// Begins with the byte 0 and `txn-outcome/`.
-        public var key: Key
+        package var key: Key
         /// The same in every retry of one request.
-        public var digest: UInt64
+        package var digest: UInt64
 
-        public init(key: Key, digest: UInt64) {
+        package init(key: Key, digest: UInt64) {
             self.key = key
             self.digest = digest
         }
@@ -253,13 +253,13 @@ extension Transact {
 
 extension Transact {
     /// One of several transactions without reads that a client has combined, if it has an idempotency key.
-    public struct Part: Hashable, Sendable {
-        public var idempotency: Idempotency
+    package struct Part: Hashable, Sendable {
+        package var idempotency: Idempotency
         /// An index in `writes`.
-        public var firstWrite: UInt16
-        public var writeCount: UInt16
+        package var firstWrite: UInt16
+        package var writeCount: UInt16
 
-        public init(idempotency: Idempotency, firstWrite: UInt16, writeCount: UInt16) {
+        package init(idempotency: Idempotency, firstWrite: UInt16, writeCount: UInt16) {
             self.idempotency = idempotency
             self.firstWrite = firstWrite
             self.writeCount = writeCount
@@ -407,11 +407,11 @@ extension Transacted {
 
 /// Asks a key's first living replica to put an intent on the key, once no other one is there. `contended` means
 /// that nothing was proposed.
-public struct HoldKey: Hashable, Sendable {
-    public var key: Key
-    public var intent: Intent
+package struct HoldKey: Hashable, Sendable {
+    package var key: Key
+    package var intent: Intent
 
-    public init(key: Key, intent: Intent) {
+    package init(key: Key, intent: Intent) {
         self.key = key
         self.intent = intent
     }
@@ -428,12 +428,12 @@ public struct HoldKey: Hashable, Sendable {
 }
 
 /// A quorum has the intent.
-public struct KeyHeld: Hashable, Sendable {
-    public var accepted: AcceptedCell
+package struct KeyHeld: Hashable, Sendable {
+    package var accepted: AcceptedCell
     /// The time by which the cell's expiry is judged.
-    public var stampMs: UInt64
+    package var stampMs: UInt64
 
-    public init(accepted: AcceptedCell, stampMs: UInt64) {
+    package init(accepted: AcceptedCell, stampMs: UInt64) {
         self.accepted = accepted
         self.stampMs = stampMs
     }
@@ -451,13 +451,13 @@ public struct KeyHeld: Hashable, Sendable {
 
 /// Removes an attempt's intent from a key. Sent one-way with attempt zero, it asks a coordinator for a release
 /// that it has kept back.
-public struct ReleaseKey: Hashable, Sendable {
-    public var key: Key
-    public var attempt: Ballot
+package struct ReleaseKey: Hashable, Sendable {
+    package var key: Key
+    package var attempt: Ballot
     /// Replaces a cell that has the intent, and this one's base as its version.
-    public var planned: Cell?
+    package var planned: Cell?
 
-    public init(key: Key, attempt: Ballot, planned: Cell?) {
+    package init(key: Key, attempt: Ballot, planned: Cell?) {
         self.key = key
         self.attempt = attempt
         self.planned = planned
@@ -481,14 +481,14 @@ public struct ReleaseKey: Hashable, Sendable {
 }
 
 /// Appends a committed transaction's batch unless the log has it already.
-public struct PublishTagged: Hashable, Sendable {
-    public var partition: PartitionID
+package struct PublishTagged: Hashable, Sendable {
+    package var partition: PartitionID
     /// Where the search begins: a high watermark from before the commit.
-    public var from: Offset
+    package var from: Offset
     /// Its producer is 0, and its sequence the transaction's random tag.
-    public var batch: RecordBatch
+    package var batch: RecordBatch
 
-    public init(partition: PartitionID, from: Offset, batch: RecordBatch) {
+    package init(partition: PartitionID, from: Offset, batch: RecordBatch) {
         self.partition = partition
         self.from = from
         self.batch = batch
