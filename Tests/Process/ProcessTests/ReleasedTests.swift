@@ -5,7 +5,7 @@ extension ProcessTests {
     /// The two promises of docs/reference/compatibility.md. The scripts, the lists and the fixtures are in `Tests/Process/Released`.
     @Suite struct ReleasedTests {
         private static let scripts = "\(Project.root)/Tests/Process/Released"
-        static let releases = ["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0"]
+        static let releases = ["0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0"]
 
         private func runScript(
             _ name: String, _ arguments: [String], environment: [String: String] = [:], python: String = "python3",
@@ -68,6 +68,13 @@ extension ProcessTests {
         @Test(arguments: releases.dropFirst(6))
         func `a ring in zones keeps its placement, claims, copies and ids`(release: String) async throws {
             try await readBack(release, way: "open", python: "python3", script: "seventh_release_data.py")
+        }
+
+        @Test(arguments: releases.dropFirst(7), ["open", "salvage"])
+        func `the transactions that killed nodes left take effect once or not at all`(release: String, way: String)
+            async throws
+        {
+            try await readBack(release, way: way, python: "python3", script: "eighth_release_data.py")
         }
 
         /// The processes' clock is set to a minute after the fixture was written, so that nothing in it ever expires.

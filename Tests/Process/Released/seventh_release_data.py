@@ -1,5 +1,5 @@
 """Writes and checks what release 0.7.0 added, in a cluster of its own: five replicas on seven nodes in three zones, the copies of the
-accounts, the claims of idempotency keys, and the ids of a watch and of a topic's stream.
+accounts, the claims of idempotency keys, and the ids of a watch and of a topic's stream. From 0.8.0 on, the ring has zone parts.
 
     seventh_release_data.py write|open PROGRAM FOLDER
 
@@ -37,7 +37,7 @@ def start_nodes(programs, names):
     for name in names:
         flags = ("--zone", ZONES[name], "--replication-factor", str(REPLICAS), "--bootstrap-expect", str(len(ZONES)))
         programs.start(name, "node", "--name", name, "--listen", ADDRESSES[name], "--seeds", SEEDS, "--data", name, *flags)
-    # The release's placement lets the zone a hold a majority, which later programs report.
+    # The placement of 0.7.0 lets the zone a hold a majority, which later programs report.
     eventually("the cluster works", lambda: problem_kinds(programs) <= {"shared_zone"})
 
 
@@ -132,6 +132,12 @@ def choose_outage():
     )
 
 
+def read_zone_parts():
+    client = wire_client(SEEDS)
+    client.refresh()
+    return {member["name"]: member["zone"] for member in client.ring["layout"]["members"] if "@" in member["zone"]}
+
+
 def write(programs, destination):
     start_nodes(programs, ZONES)
     gateway = programs.start_gateway(SEEDS, ADMIN_TOKEN)
@@ -147,6 +153,8 @@ def write(programs, destination):
     stored["door"] = gateway.call("POST", "/lock/acquire", {"name": "door", "owner": "first", "ttl_sec": 3600})["token"]
     stored["data"] = {"keys": read_keys(gateway), "orders": read_topic(gateway, "orders")}
     stored["placement"] = read_placement(gateway, stored["data"]["keys"])
+    stored["zone parts"] = read_zone_parts()
+    assert stored["zone parts"], "no zone is split"
     leave_claim_open(gateway)
     programs.kill(*programs.running)
     (programs.folder / "expected.json").write_text(json.dumps(stored, indent=1))
@@ -172,8 +180,10 @@ def check(programs, fixture):
     require_ids_resume(gateway, stored["ids"])
     require_claims_hold(gateway, stored)
     before = read_keys(gateway)
-    assert problem_kinds(programs) == {"shared_zone"}
-    programs.output("ring", "set-replicas", str(REPLICAS), "--wait", "--seeds", SEEDS)
+    assert read_zone_parts() == stored.get("zone parts", {})
+    if "zone parts" not in stored:
+        assert problem_kinds(programs) == {"shared_zone"}
+        programs.output("ring", "set-replicas", str(REPLICAS), "--wait", "--seeds", SEEDS)
     eventually("the cluster is healthy", lambda: not problem_kinds(programs))
     assert read_keys(gateway) == before
     print("the ring, the accounts' copies, the claims and the ids are as stored")
