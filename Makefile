@@ -129,7 +129,7 @@ help:
 	@echo "make test    build and run the tests that need one process; OPTIMISED=1 adds those of Tests/long-suites"
 	@echo "make test-long  test mutants, and real clusters, faults and pages with the release build; STORMO_LONG=1 adds many more rounds"
 	@echo "make test-slow  the slowest of such tests, which test-long leaves out; make test-processes runs both"
-	@echo "make test-processes TIERS=reference  run Celery's scenarios on RabbitMQ and with released packages, after a scenario has changed"
+	@echo "make test-processes TIERS=reference  run Celery's scenarios on RabbitMQ, after a scenario has changed"
 	@echo "make test-all  run the linters, the tests, the fuzzers briefly, and the rolling upgrade from the last release; list all failures at the end"
 	@echo "make stress SUITES=NAME  repeat process suites TIMES times beside a CPU load"
 	@echo "make soak    run all features together under random faults; ARGS='--seed 1 --seconds 600'"

@@ -1,4 +1,4 @@
-"""RabbitMQ with Valkey, Stormo with any of its packages, and a link to either broker that a test can cut."""
+"""RabbitMQ with Valkey, Stormo, and a link to either broker that a test can cut."""
 
 import contextlib
 import socket
@@ -46,13 +46,10 @@ class OnRabbit(Site):
 
 
 class OnStormo(Site):
-    """`name` is "stormo" for the present package, or the release whose package the workers use."""
+    name = "stormo"
 
-    def __init__(self, cluster, folder, name):
+    def __init__(self, cluster, folder):
         super().__init__(cluster, folder)
-        self.name = name
-        if name != "stormo":
-            self.package = self.unpack_release(name)
         self.front, self.settings = cluster.front, {"result_backend": self.url, "task_queues": None}
         self.create_queue(ack_wait=3)
 

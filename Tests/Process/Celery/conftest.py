@@ -90,12 +90,6 @@ class Site:
         self.app.set_default()
         return self
 
-    def unpack_release(self, release):
-        """Returns the folder of a released package."""
-        kit.run("tar", "-xf", kit.PROJECT / f"Tests/Process/Released/{release}/clients.tar.xz", "-C", self.folder)
-        (package,) = self.folder.glob("**/src/stormo")
-        return package.parent
-
     def create_queue(self, ack_wait):
         name = f"{self.namespace}.celery"
         self.cluster.client.create_queue(name, name, owns_topic=True, ack_wait=ack_wait, max_attempts=math.inf, dead_letter_topic=f"{name}..rejected")

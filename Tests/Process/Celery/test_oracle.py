@@ -1,6 +1,6 @@
-"""One table of scenarios runs on Stormo, on RabbitMQ with Valkey, and with the released packages.
+"""One table of scenarios runs on Stormo, and on RabbitMQ with Valkey.
 
-The present package has the expected outcome wherever a reference has it. The guide names the other DIFFERENCES of Stormo and RabbitMQ.
+The guide names their DIFFERENCES.
 """
 
 import collections
@@ -17,7 +17,6 @@ from kombu.exceptions import OperationalError
 
 WAIT = kit.PATIENCE_SECONDS
 POOLS = ["prefork", "threads", "gevent", "solo"]
-RELEASES = ["0.5.0", "0.6.0"]
 # The length of a quick restart.
 RESTART_SECONDS = 2
 # It sends a task, and a second one when PATH.go exists.
@@ -249,14 +248,6 @@ DIFFERENCES = {
     ("stormo", starts_of_a_task_that_blocks_its_process, "gevent", "late"): [2],
     ("rabbitmq", starts_of_a_revoked_task_after_a_restart, "prefork", "early"): [1],
     **{("rabbitmq", starts_of_a_task_revoked_in_an_outage, pool, acks): [1] for pool in POOLS for acks in ("early", "late")},
-    **{(release, starts_of_a_task_that_blocks_its_process, "gevent", "late"): [2] for release in RELEASES},
-    **{("0.6.0", tasks_done_after_a_restart_of_the_gateway, "solo", acks): [0, 12] for acks in ("early", "late")},
-    # One thread reads the commands and another the tasks, and either can reconnect first.
-    ("0.5.0", starts_of_a_task_revoked_in_an_outage, "prefork", "early"): [0, 1],
-    ("0.6.0", starts_of_a_task_revoked_in_an_outage, "prefork", "early"): [1],
-    ("0.6.0", starts_of_a_running_task_when_another_queue_is_purged, "prefork", "late"): [(2, True)],
-    ("0.6.0", exit_codes_of_senders_during_a_restart, "prefork", "early"): [[1, 1]],
-    ("0.6.0", tasks_running_on_two_large_workers, "gevent", "late"): [1096],
 }
 
 
@@ -269,7 +260,7 @@ def peers(tmp_path_factory):
 @pytest.fixture
 def broker(request, tmp_path):
     if request.param != "rabbitmq":
-        site = brokers.OnStormo(request.getfixturevalue("cluster"), tmp_path, request.param)
+        site = brokers.OnStormo(request.getfixturevalue("cluster"), tmp_path)
     else:
         request.getfixturevalue("peers")
         site = brokers.OnRabbit(tmp_path)
@@ -278,14 +269,12 @@ def broker(request, tmp_path):
 
 
 CASES = [(scenario, pool, *case) for scenario, pools, outcomes in SCENARIOS for pool in pools for case in outcomes.items()]
-# A release runs where it or the present package differs. Elsewhere, nothing that passes there can fail now.
 RUNS = [
     (name, *case)
-    for name in ("stormo", "rabbitmq", *RELEASES)
+    for name in ("stormo", "rabbitmq")
     for case in CASES
     # On RabbitMQ, a pool of gevent starts about ten long tasks a second.
     if (name, case[0]) != ("rabbitmq", tasks_running_on_two_large_workers)
-    if name not in RELEASES or any((other, *case[:3]) in DIFFERENCES for other in ("stormo", *RELEASES))
 ]
 
 

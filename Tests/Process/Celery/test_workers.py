@@ -190,24 +190,18 @@ def test_the_guide(site):
     assert kit.run(sys.executable, "-c", program, cwd=site.folder) == "3\n90\n"
 
 
-def test_workers_of_0_5_0_run_beside_new_ones_until_their_queue_of_commands_is_deleted(site):
+def test_workers_of_the_last_release_run_beside_new_ones_and_a_deleted_topic_of_commands_returns(site):
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(site, "package", site.unpack_release("0.5.0"))
+        patch.setattr(site, "package", kit.unpack_release(site.folder) / "clients/python/src")
         old = site.start_worker("--queues", "old").wait_until_ready()
-    worker, topic = site.start_worker().wait_until_ready(), f"{site.namespace}..x.celery.pidbox"
+    worker = site.start_worker().wait_until_ready()
     assert len(site.app.control.ping(timeout=WAIT, limit=2)) == 2
     for first, last in (("old", "celery"), ("celery", "old")):
         members = [jobs.echo.s(1).set(queue=first), jobs.echo.s(2).set(queue=last, countdown=1)]
         assert chord(members, jobs.echo.s().set(queue=first))().get(WAIT) == [1, 2]
     old.kill()
-    assert site.app.control.ping(timeout=WAIT, limit=1)
-    site.cluster.client.delete(f"{site.namespace}/trimmed/celery.pidbox")
-    site.start("control", "enable_events").child.wait(WAIT)
-    assert site.cluster.client.describe_queue(topic)["ready"] == 0
-    site.cluster.client.delete_queue(topic)
+    site.cluster.client.delete_topic(f"{site.namespace}..x.celery.pidbox")
     kit.eventually(lambda: "may have missed messages" in worker.log.read_text() and site.app.control.ping(limit=1))
-    with pytest.raises(stormo.NotFound):
-        site.cluster.client.describe_queue(topic)
 
 
 def test_a_chord_learns_of_a_member_that_was_revoked_while_no_worker_ran(site):

@@ -58,6 +58,13 @@ def run(*command, **options):
     return done.stdout
 
 
+def unpack_release(folder):
+    """Puts the last release's packages and wire client into a folder, and returns that folder."""
+    [archive] = PROJECT.glob("Tests/Process/Released/*/clients.tar.xz")
+    run("tar", "-xf", archive, "-C", folder)
+    return folder
+
+
 def write_id(url, kind):
     """Returns an id of the kind `w1` or `w2`, or None while the gateway sends no time."""
     cluster_time = httpx.get(f"{url}/health", trust_env=False).headers.get("Stormo-Time")

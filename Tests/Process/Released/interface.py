@@ -14,7 +14,6 @@ from collections import defaultdict
 from pathlib import Path
 
 import python_api
-import swift_api
 import typescript_api
 from programs import Programs, reserved_port
 
@@ -145,7 +144,6 @@ def interface(binary, source_tree):
             **commands(json.loads(programs.output("--experimental-dump-help"))["command"]),
             **settings(programs.output("reference")),
             **exit_codes(programs, f"127.0.0.1:{port}"),
-            **{f"swift {name}": members for name, members in swift_api.declarations(Path(source_tree)).items()},
             **{f"python {name}": members for name, members in python_api.declarations(Path(source_tree)).items()},
             **{f"typescript {name}": members for name, members in typescript_api.declarations(Path(source_tree)).items()},
         }
@@ -157,9 +155,7 @@ def missing_entries(released_lines, present):
         offered = present.get(subject, set()) | {entry for owner, entry in LIFTED_REFUSALS if owner == subject}
         for entry in entries:
             if entry not in offered and not any(
-                (subject.startswith("swift ") and swift_api.accepts_calls_of(other, entry))
-                or (subject.startswith(("python ", "typescript ")) and python_api.accepts_calls_of(other, entry))
-                for other in offered
+                subject.startswith(("python ", "typescript ")) and python_api.accepts_calls_of(other, entry) for other in offered
             ):
                 yield f"{subject}: {entry}"
 

@@ -20,7 +20,6 @@ from event_source import EventSource
 from stormo_wire import xxh64
 
 HERE = Path(__file__).resolve().parent
-RELEASE = "0.7.0"
 # A gateway ends a stream within this time after the cut, or after the stream's later opening.
 ENDING_SECONDS_MAX = 25
 # A balancer returns every second stream to the gateway that is cut off, so the last one needs several tries.
@@ -44,11 +43,9 @@ DURING = {
     "lock": ["ada"],
     "application": ["new"],
 }
-# The packages have no method for an application's stream, and the released ones cannot follow a record key.
-PRESENT_KINDS, RELEASED_KINDS = ["topic", "record key", "key", "prefix", "lock"], ["topic", "key", "prefix", "lock"]
-PACKAGES = {
-    "python": PRESENT_KINDS, "typescript": PRESENT_KINDS, "released python": RELEASED_KINDS, "released typescript": RELEASED_KINDS,
-}
+# The packages have no method for an application's stream.
+KINDS = ["topic", "record key", "key", "prefix", "lock"]
+PACKAGES = ["python", "typescript", "released python", "released typescript"]
 
 pytestmark = pytest.mark.skipif(len(socket.if_nameindex()) > 1, reason="it filters packets, so it needs the namespaces of `run`")
 
@@ -132,14 +129,13 @@ class Outage:
         self._order_delivery("old")
         for kind, values in BEFORE.items():
             kit.eventually(lambda kind=kind, values=values: all(sorted(streams[kind].values) == values for streams in plain))
-        for package, kinds in PACKAGES.items():
-            kit.eventually(lambda package=package, kinds=kinds: all(sorted(self.printed(package, kind)) == BEFORE[kind] for kind in kinds))
+        for package in PACKAGES:
+            kit.eventually(lambda package=package: all(sorted(self.printed(package, kind)) == BEFORE[kind] for kind in KINDS))
 
     def _start_follower(self, package):
-        root, arguments = kit.PROJECT, [self._token, ",".join(PACKAGES[package]), *self.urls]
+        root, arguments = kit.PROJECT, [self._token, ",".join(KINDS), *self.urls]
         if package.startswith("released"):
-            root = self._folder
-            kit.run("tar", "-xf", kit.PROJECT / f"Tests/Process/Released/{RELEASE}/clients.tar.xz", "-C", root)
+            root = kit.unpack_release(self._folder)
         if package.endswith("python"):
             command = [sys.executable, HERE / "follower.py"]
         else:
@@ -227,7 +223,7 @@ def test_a_topics_stream_that_begins_in_the_outage_resumes_at_its_opening(outage
     assert not {"old", "reset"} & set(resumed.values)
 
 
-@pytest.mark.parametrize(("package", "kind"), [(package, kind) for package, kinds in PACKAGES.items() for kind in kinds])
+@pytest.mark.parametrize(("package", "kind"), [(package, kind) for package in PACKAGES for kind in KINDS])
 def test_a_package_moves_on_and_loses_nothing(outage, package, kind):
     require_everything(kind, lambda: outage.printed(package, kind), outage.written_at + 2 * ENDING_SECONDS_MAX)
     assert outage.followers[package].exit_code is None, outage.followers[package].log.read_text()

@@ -44,7 +44,6 @@ def tag_working_tree():
 def write_package(state, pins):
     """Writes only the files that differ, because the compiler goes by their times."""
     files = {path.relative_to(EXAMPLES): path.read_text() for path in EXAMPLES.glob("Sources/**/*.swift")}
-    files[Path("Sources/Examples/ReleasedProgram.swift")] = Path(__file__).with_name("ReleasedProgram.swift").read_text()
     manifest = (EXAMPLES / "Package.swift").read_text()
     if DEPENDENCY not in manifest:
         sys.exit(f"{EXAMPLES}/Package.swift does not contain {DEPENDENCY}")

@@ -10,9 +10,7 @@ from lanes import isolation
 PROJECT = Path(__file__).resolve().parents[3]
 SCRIPTS = PROJECT / "Tests/Process"
 PYTHON = PROJECT / ".build/python/bin/python"
-# The first release had no packages.
-RELEASES = sorted((path.parent.name for path in SCRIPTS.glob("Released/*/clients.tar.xz")), key=lambda name: [*map(int, name.split("."))])
-ORACLE_RELEASES = ("0.5.0", "0.6.0")
+[LAST_RELEASE] = (path.parent for path in SCRIPTS.glob("Released/*/clients.tar.xz"))
 SWIFT_PREFIX = r"ProcessTests\.(?:ProcessTests/)?"
 SOAK_FAULTS = "kill kill-gateway kill-most kill-workers sick-topic pause cut full-disk slow-disk wrong-clock clock-leap replace"
 
@@ -21,11 +19,10 @@ TIERS = {
     "slow": (
         "BigHostInstallationTests", "InstallationTests", "InventoryTests", "SwiftPackageTests", "SiteLoss", "LostZone", "CeleryOracle/stormo/",
         "RetrySweep/whole", "WorkerModel/whole", "Soak/zones", "Outages/whole", "Views/whole", "Sites/whole",
-        *(f"ReleasedClients/{release}/" for release in RELEASES[:-1]),
     ),
     "upgrade": ("Upgrade",),
     # These record how other programs behave, so only a changed scenario needs them.
-    "reference": ("CeleryOracle/rabbitmq/", *(f"CeleryOracle/{release}" for release in ORACLE_RELEASES)),
+    "reference": ("CeleryOracle/rabbitmq/",),
 }
 # These fail for lack of CPU time beside other suites. Outages assert a short pause, or that no follower falls behind. A part of the
 # sweep keeps two cores busy by itself, and its own reads must succeed. Compressing the Debian package takes both cores too.
@@ -120,7 +117,6 @@ def script_suites(program, earlier_program):
             for broker in ("stormo", "rabbitmq")
             for pool in ("prefork", "threads", "gevent", "solo")
         ),
-        *(isolated(f"CeleryOracle/{release}", "Celery", "test_oracle.py", "-k", f"[{release}-") for release in ORACLE_RELEASES),
         isolated("SQS/json", "SQS", "json"),
         isolated("SQS/query", "SQS", "query", "test_actions.py"),
         isolated("Outages/sample", "Outages", "-k", outages),
@@ -142,16 +138,11 @@ def script_suites(program, earlier_program):
             isolated(f"Upgrade/{folder.lower()}", folder, "-k", "test_upgrade", obstacle=upgrade_obstacle, STORMO_EARLIER_BINARY=earlier_program or "")
             for folder in ("Sites", "Views")
         ),
-        pytest(
-            "Upgrade/watches", [PYTHON, "-m", "pytest", SCRIPTS / "Streams/test_mixed_versions.py"], 400,
-            obstacle=upgrade_obstacle, EARLIER_BINARY=earlier_program or "",
-        ),
         *(
             script(
-                f"ReleasedClients/{release}/{packages}-packages",
-                [PYTHON, SCRIPTS / "Released/released_clients.py", packages, program, SCRIPTS / "Released" / release], r"\d+ passed",
+                f"ReleasedClients/{packages}-packages",
+                [PYTHON, SCRIPTS / "Released/released_clients.py", packages, program, LAST_RELEASE], r"\d+ passed",
             )
-            for release in RELEASES
             for packages in ("released", "present")
         ),
         script("Migration", ["/usr/bin/python3", SCRIPTS / "Migration/migration.py", program, "12000"], "the guide holds"),
