@@ -4,9 +4,6 @@
 #
 # shellcheck disable=SC2034,SC2154  # The variables are shared with install.sh.
 
-# The longest list of names that a node of release 0.7.0 reads, in bytes.
-listBytesMax=255
-
 # Prints the nodes that run in the cluster without being in the ring, unless a member of the same name is taken to run.
 waitingNodes() {
   { "$stormo" member list "${ask[@]}" --timeout 3s 2> /dev/null || true; } |
@@ -24,14 +21,6 @@ isLost() { # NODE WAITING-NODES
   [[ $1 != *@* ]] || directory+=-${1#*@}
   # A reinstalled host may have fewer nodes than before.
   ! isNode "$1" && [ -n "${facts[$host]:-}" ] && ! has "$host" "$directory/IDENTITY"
-}
-
-# Prints the argument that names the given members: their ids, or if those are too long, the name of each host that loses all its nodes.
-memberList() { # IDS…
-  local ids="$*"
-  if [ ${#ids} -le $listBytesMax ]; then echo "${ids// /,}"; return; fi
-  awk -v ids=" $ids " '{ sub(/@.*/, "", $1) } index(ids, " " $5 " ") { lost[$1] = lost[$1] "," $5; next } { stays[$1] }
-    END { for (host in lost) print (host in stays ? substr(lost[host], 2) : host) }' "$ring" | paste -sd,
 }
 
 # Puts the waiting nodes of the given hosts, and those that have a lost member's name, in the place of all lost members.
@@ -52,12 +41,12 @@ replaceLost() { # HOSTS…
   [ ${#lost[@]} -gt 0 ] && [ ${#hosts[@]} -gt 0 ] || return 0
   differs=1
   local previous list
-  previous=$(printf '%s\n' "${lost[@]%@*}" | sort -u | paste -sd,) list=$(memberList "${ids[@]}")
+  previous=$(printf '%s\n' "${lost[@]%@*}" | sort -u | paste -sd,) list=$(IFS=,; echo "${ids[*]}")
   if [ ${#lost[@]} = 1 ] && ! grep -q "^$previous@" "$ring"; then previous="node $previous (${ids[0]})"; else previous="nodes of $previous"; fi
-  # Nodes of release 0.7.0 take only one new host, and a ring counts its joiners towards its limit. The rest joins afterwards.
+  # A ring counts its joiners towards its limit. The rest joins afterwards.
   local attempts=("$(IFS=,; echo "${hosts[*]}")") members
   members=$(wc -l < "$ring")
-  [ ${#hosts[@]} = 1 ] || attempts+=("${hosts[0]}")
+  [ ${#hosts[@]} = 1 ] || [ $((members + ${#joiners[@]})) -le "$nodesMax" ] || attempts+=("${hosts[0]}")
   if [ "${nodeCount[${hosts[0]}]}" -gt 1 ] && [ $((members + ${nodeCount[${hosts[0]}]})) -gt "$nodesMax" ]; then
     # A first node's plain name would stand for its whole host.
     if [[ ${joiners[0]} == *@* ]]; then attempts+=("${joiners[0]}"); else attempts+=("${joiners[0]}@1"); fi

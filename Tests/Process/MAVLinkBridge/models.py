@@ -219,7 +219,7 @@ class Fleet:
         # `detour` is a waypoint that is added while the vehicle is west of it.
         self.areas, self.detour, self.has_route = [], None, True
         self.airspace, self.altitude, self.lands_now = None, 44, False
-        self.registration, self.knows_states = None, True
+        self.registration = None
         self.reports, self.events = [], []
 
     def offer(self, delivery, origin, destination):
@@ -240,8 +240,6 @@ class Fleet:
             return {"id": "d7"}
         if not self.is_registered:
             return NotFound("404", {"code": "drone_not_found"})
-        if "state" in call.body and not self.knows_states:
-            return Refused("422", {"code": "invalid_body"})
         if call.route is Route.TELEMETRY:
             self.reports.append(call.body)
         elif call.body["delivery_id"] != self.delivery:

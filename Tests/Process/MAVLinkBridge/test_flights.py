@@ -476,15 +476,6 @@ def test_the_fleet_hears_who_controls_the_vehicle(kind):
         assert world.fleet.reports[-1].get("state") == state
 
 
-def test_an_older_gateway_still_gets_positions_during_a_takeover():
-    world = ordered("px4")
-    fly_past(world, 600)
-    world.fleet.knows_states, world.copter.mode = False, "manual"
-    before = len(world.fleet.reports)
-    world.run(20)
-    assert len(world.fleet.reports) - before >= 18
-
-
 def test_a_refusal_to_arm_with_a_parcel_is_reported(kind):
     world = ordered(kind)
     world.until(lambda: "picked_up" in world.fleet.progress)

@@ -2,7 +2,6 @@
 
 import pytest
 from models import World
-from stormo._errors import Refused, Unavailable
 
 FIELDS = ("speed", "climb_speed", "descent_speed", "landing_speed")
 BEFORE_4_7 = {"WPNAV_SPEED": 500, "WPNAV_SPEED_UP": 250, "WPNAV_SPEED_DN": 150, "LAND_SPEED_HIGH": 0, "LAND_SPEED": 50}
@@ -22,15 +21,3 @@ def test_the_fleet_learns_the_vehicles_own_speeds(autopilot, parameters, registe
     world.copter.parameters = parameters
     world.run(12)
     assert [world.fleet.registration.get(field) for field in FIELDS] == registered
-
-
-@pytest.mark.parametrize("error", [Refused("422", {"code": "invalid_body"}), Unavailable("503", {"code": "upgrade_required"})])
-def test_an_older_fleet_gets_the_rates_after_its_upgrade(error):
-    world = World("ardupilot")
-    world.copter.parameters = BEFORE_4_7
-    upgraded = world.fleet.answer
-    world.fleet.answer = lambda call: error if "climb_speed" in call.body else upgraded(call)
-    world.run(12)
-    assert world.fleet.reports and world.fleet.registration["speed"] == 5 and world.has_logged("without its rates")
-    world.fleet.answer = upgraded
-    world.until(lambda: "climb_speed" in world.fleet.registration, 620)

@@ -1,15 +1,13 @@
 """Commands, replies, events and broadcast tasks: one topic for each exchange, which every subscriber reads."""
 
-import time
-from contextlib import suppress
 from datetime import datetime, timezone
 from functools import lru_cache
 
-from .. import Client, Conflict, Denied, NewRecord, NotFound, Published, StormoError
+from .. import Client, NewRecord, NotFound, Published
 from ._address import Address
 from ._libraries import current_app
 from ._parts import Parts
-from ._requests import log, persist, persist_once
+from ._requests import persist, persist_once
 from ._topology import topology_of
 from ._worker import Place
 
@@ -28,7 +26,7 @@ EXCHANGES_MAX = 256
 
 
 class BroadcastLog:
-    """An exchange's topic. Version 0.5.0, of this package or of the gateways, can make one only through a queue without workers."""
+    """An exchange's topic, which its first user creates."""
 
     def __init__(self, address: Address, exchange: str) -> None:
         self._topology = topology_of(address)
@@ -36,8 +34,6 @@ class BroadcastLog:
         self.has_events = is_event_exchange(exchange)
         self.has_commands = is_command_exchange(exchange)
         self.has_replies = is_reply_exchange(exchange)
-        self._trim_key = address.key(f"trimmed/{exchange}")
-        self._trim_at = 0.0
 
     @property
     def client(self) -> Client:
@@ -56,17 +52,10 @@ class BroadcastLog:
             return persist_once(lambda key: self.client.publish_many(self.topic, records, idempotency_key=key))
 
         try:
-            places = publish()
+            return publish()
         except NotFound:
             persist(self._create)
-            places = publish()
-        if (now := time.monotonic()) >= self._trim_at:
-            self._trim_at = now + RETENTION
-            try:
-                self._trim()
-            except StormoError as error:
-                log.warning("The old records of %s were not dropped: %s", self.topic, error)
-        return places
+            return publish()
 
     def find_end(self, key: str) -> Place:
         """Returns the place of the next record with a key. It writes nothing if the topic exists, so it works with full disks."""
@@ -82,20 +71,7 @@ class BroadcastLog:
             return persist(read)
 
     def _create(self) -> None:
-        try:
-            self.client.create_topic(self.topic, partitions=2 if self.has_events else 1, retention=RETENTION)
-        except Denied:
-            with suppress(NotFound):
-                self.client.describe_topic(self.topic)
-                return
-            self._topology.create(self.topic, f"{self.topic}..rejected")
-
-    def _trim(self) -> None:
-        """If a queue owns the topic, one process purges it in each period. Subscribers can read the records for ten seconds more."""
-        with suppress(NotFound, Conflict):
-            self.client.describe_queue(self.topic)
-            self.client.put(self._trim_key, True, ttl=RETENTION, if_absent=True)
-            self.client.purge_queue(self.topic)
+        self.client.create_topic(self.topic, partitions=2 if self.has_events else 1, retention=RETENTION)
 
 
 def is_event_exchange(exchange: str) -> bool:

@@ -39,7 +39,7 @@ def rounds(timeout: float | None, interval: float | None, on_interval: Callable[
 
 
 class ChangeReader:
-    """Lets the gateway wait for a change. It polls a gateway that is older than 0.6.0, or has too many waiting requests."""
+    """Lets the gateway wait for a change. It polls a gateway that has too many waiting requests."""
 
     def __init__(self, client: Client) -> None:
         self._client = client
@@ -61,7 +61,7 @@ class ChangeReader:
         try:
             entries: dict[str, Entry] = shell.advance(await_change(shell.session, versions, wait - pause)).result
         except (Refused, Unavailable) as error:
-            if error.code != "overloaded" and not (error.status == 422 and "wait_ms" in str(error.problem)):
+            if error.code != "overloaded":
                 raise
             _polls_until[self._client] = time.monotonic() + POLLING
             return self._client.get_many(versions)

@@ -11,8 +11,6 @@ from ._inbox import Inbox
 from ._requests import OUTAGES, RETRY_PAUSE, is_disk_full, log
 from ._worker import Bookmark, Place, this_worker
 
-# Subscribers of the releases before 0.7.0 publish this record to find the end of the log.
-MARKER = b"null"
 PAGE_MAX = 500
 # A subscriber reads this far ahead of a busy worker, because the cluster keeps records only briefly.
 BACKLOG_BYTES_MAX = 16 << 20
@@ -83,7 +81,7 @@ class Subscription:
             return
         if not (page := self._read_page(place)):
             return
-        records = [record for record in page.records if record.key == place.key and record.data not in (MARKER, b"")]
+        records = [record for record in page.records if record.key == place.key and record.data]
         # The channel reports a reference whose parts have expired.
         values = [(self._source.parts.load(record.data) or record.data, record.offset + 1) for record in records]
         if self._place is not place:

@@ -20,10 +20,6 @@ BATTERY_WAIT_S = STREAM_REQUEST_INTERVAL_S + 1
 # The fleet treats altitude 0 as landed, but a flying vehicle can be below its take-off point.
 _AIRBORNE_ALTITUDE_MIN_M = 0.1
 _DETAIL_BYTES_MAX = 255
-# A gateway of release 0.2.0 refuses a report with a state. The reports then go without one for this long.
-_STATE_PAUSE_S = 60.0
-# The same for a registration with rates of climb and descent, which needs release 0.4.0 in the whole fleet.
-_RATES_PAUSE_S = 600.0
 
 
 class Progress(enum.Enum):
@@ -81,8 +77,6 @@ class Reporter:
         self._must_register = True
         self._cruise_mps = settings.speed_mps
         self._rates_mps: dict[str, float] = {}
-        self._rates_due = float("-inf")
-        self._state_due = float("-inf")
         self._first_state_at = float("inf")
         self._is_gateway_away = False
         # The last reported position, until the fleet has been told that the link was lost there.
@@ -102,8 +96,7 @@ class Reporter:
         own_mps = state.parameters.cruise_mps(state.autopilot) if state.autopilot else None
         if self._settings.speed_mps is None and own_mps not in (None, self._cruise_mps):
             self._cruise_mps, self._must_register = own_mps, True
-        rates = state.parameters.rates_mps(state.autopilot) if state.autopilot and now >= self._rates_due else {}
-        # A fleet in an upgrade delays this registration, and with it the reports.
+        rates = state.parameters.rates_mps(state.autopilot) if state.autopilot else {}
         if state.is_landed and not rates.items() <= self._rates_mps.items():
             self._rates_mps, self._must_register = self._rates_mps | rates, True
         if self._must_register and None in (state.battery_percent, self._cruise_mps) and now < self._first_state_at + BATTERY_WAIT_S:
@@ -118,7 +111,7 @@ class Reporter:
             )
         elif now >= self._report_due:
             self._announced, self._report_due = event, now + self._settings.report_interval_s
-            self._call = Call(Route.TELEMETRY, _telemetry(state, trouble if now >= self._state_due else None))
+            self._call = Call(Route.TELEMETRY, _telemetry(state, trouble))
             self._last_position = self._call.body["position"]
         self._called_at = now
         return self._call
@@ -135,11 +128,6 @@ class Reporter:
         call, self._call = self._call, None
         assert call is not None, "the shell answers each call once"
         result = answer.result
-        is_too_new = isinstance(result, StormoError) and result.code in ("invalid_body", "upgrade_required")
-        if is_too_new and call.route is Route.REGISTER and self._rates_mps:
-            self._notices.warn(f"the vehicle registers without its rates of climb and descent: {result}")
-            self._rates_mps, self._rates_due, self._registration_due = {}, now + _RATES_PAUSE_S, now
-            return
         if isinstance(result, StormoError) and not isinstance(result, Refused):
             self._is_gateway_away, self._announced = True, None
             self._notices.remind(f"no gateway responds; a flight under way continues: {result}", now, "gateway")
@@ -173,8 +161,6 @@ class Reporter:
             self._notices.inform(f"delivery {call.body['delivery_id']} was cancelled or reassigned")
             self.mission, self._report_due = None, now
             return
-        if "state" in call.body and not isinstance(error, NotFound | Denied):
-            self._state_due, self._report_due = now + _STATE_PAUSE_S, now
         if isinstance(error, NotFound):
             self._must_register, self.mission = True, None
         hint = "; the token needs the grant write:drone:ID for this vehicle" if isinstance(error, Denied) else ""
