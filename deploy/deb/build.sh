@@ -18,6 +18,7 @@ strip --strip-debug "$root/usr/bin/stormo"
 stormo=$root/usr/bin/stormo
 
 install -m 755 "$deploy/stormo-vault" "$root/usr/bin/stormo-vault"
+install -D -m 755 "$deploy/hosts/running.sh" "$root/usr/lib/stormo/running.sh"
 install -D -m 640 "$here/stormo.yaml" "$root/etc/stormo/stormo.yaml"
 for unit in "$deploy"/systemd/*.service; do install -D -m 644 "$unit" "$root/lib/systemd/system/$(basename "$unit")"; done
 
@@ -52,6 +53,8 @@ find "$root" -type d -exec chmod 755 {} +
 mkdir "$root/DEBIAN"
 size=$(du -sk "$root" | cut -f1)
 glibc=$(objdump -T "$stormo" | grep -o 'GLIBC_[0-9.]*' | sort -uV | tail -n 1 | cut -d_ -f2)
+# The upgrade's tests also pack a release that speaks version 1, which has no such command.
+protocol=$("$stormo" protocol-version 2> /dev/null) || { [ $? = 64 ] && protocol=1; }
 cat > "$root/DEBIAN/control" << END
 Package: stormo
 Version: $version
@@ -62,6 +65,7 @@ Depends: libc6 (>= $glibc), libgcc-s1, libstdc++6, passwd, ca-certificates, tzda
 Recommends: libmosquitto1, rsync, openssh-client
 Section: database
 Priority: optional
+Stormo-Protocol: $protocol
 Description: replicated keys, topics and job queues
  Keys with compare-and-set, locks and watches, and topics with consumer groups,
  on three or more hosts. A write is acknowledged when it is on the disks of a
@@ -69,6 +73,7 @@ Description: replicated keys, topics and job queues
 END
 echo /etc/stormo/stormo.yaml > "$root/DEBIAN/conffiles"
 for script in postinst prerm postrm; do install -m 755 "$here/$script" "$root/DEBIAN/$script"; done
+sed -i "s/@PROTOCOL@/$protocol/" "$root/DEBIAN/postinst"
 
 mkdir -p "$target"
 file=$target/stormo_${version}_$architecture.deb

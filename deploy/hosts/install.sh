@@ -1,5 +1,5 @@
 #!/bin/bash
-# Installs Stormo on the hosts of an inventory, or brings them up to date, one after the other:
+# Installs Stormo on the hosts of an inventory, or brings them up to date:
 #
 #     install.sh [--check] [--only HOST] [--restore BACKUP] INVENTORY PACKAGE.deb
 #
@@ -9,6 +9,7 @@
 # left the inventory. All nodes of a host (nodes=N) join, restart and are replaced together. The hosts need sshd and Debian's tools;
 # this one needs `stormo`, openssl and ssh, whose options can be given as SSH_OPTIONS. Services that the inventory no longer
 # lists are stopped. --restore rebuilds a lost cluster from a backup on this machine, before any service but the nodes starts.
+# Hosts restart one after the other, unless the package speaks another version of the protocol: then all restart together.
 #
 # shellcheck disable=SC2016  # Scripts for the hosts are in single quotes, so that nothing is expanded here.
 set -euo pipefail
@@ -22,7 +23,7 @@ while [ $# -gt 0 ]; do
     --check) check=1; shift ;;
     --only) only=${2:?--only needs the name of a host}; shift 2 ;;
     --restore) backup=${2:?--restore needs the folder of a backup}; shift 2 ;;
-    --help|-h) sed -n '2,11s/^# \{0,1\}//p' "$0"; exit 0 ;;
+    --help|-h) sed -n '2,12s/^# \{0,1\}//p' "$0"; exit 0 ;;
     -*) fail "unknown option $1; see --help" ;;
     *) break ;;
   esac
@@ -47,6 +48,8 @@ source "$scripts/backup.sh"
 source "$scripts/unlisted.sh"
 # shellcheck source=replace.sh
 source "$scripts/replace.sh"
+# shellcheck source=protocol.sh
+source "$scripts/protocol.sh"
 [ -z "$only" ] || [[ $only != *' '* && " ${names[*]} " == *" $only "* ]] || fail "$inventory has no host called $only"
 
 # What only this cluster knows ------------------------------------------------------------------------------------------
@@ -170,11 +173,12 @@ refresh() {
 # Whether the last status has no other problem than a placement that only the operator's `ring set-replicas` renews. That command
 # copies keys, so the operator chooses its time.
 needsOnlyNewPlacement() {
-  [ $health = 1 ] || return 1
-  local report
-  report=$("$stormo" status "${ask[@]}" --timeout 3s -o json 2> /dev/null) || true
-  [[ $report == *'stormo ring set-replicas'* ]] &&
-    [ "$(grep -o '"kind" *: *"[a-z_]*"' <<< "$report" | cut -d'"' -f4 | sort -u)" = shared_zone ]
+  [ $health = 1 ] && advisesOnlyNewPlacement "$("$stormo" status "${ask[@]}" --timeout 3s -o json 2> /dev/null)"
+}
+
+advisesOnlyNewPlacement() { # STATUS-AS-JSON
+  [[ $1 == *'stormo ring set-replicas'* ]] &&
+    [ "$(grep -o '"kind" *: *"[a-z_]*"' <<< "$1" | cut -d'"' -f4 | sort -u)" = shared_zone ]
 }
 
 isWaitingToJoin() { [[ " $(waitingNodes | paste -sd' ') " == *" $1 "* ]]; } # NODE
@@ -371,7 +375,7 @@ awaitNode() { # NAME: waits until it runs in the cluster, in the ring or outside
     if [ $SECONDS -ge $deadline ]; then
       showLog "${1%@*}" "$(unitOf "$1")"
       survey
-      fail "$1 does not come back, or finds no cluster; the hosts after it are as they were"
+      fail "$1 does not come back, or finds no cluster; no further host was restarted"
     fi
     sleep 1
   done
@@ -405,6 +409,7 @@ openCluster() {
 # The installation ------------------------------------------------------------------------------------------------------
 
 differs='' renewed='' restart='' health=0 isNew='' wasRunning=''
+upgradeProtocol
 survey
 refuseChangedZones
 if [ -s "$ring" ]; then wasRunning=1; elif [ ! -f "$founded" ]; then isNew=1; fi

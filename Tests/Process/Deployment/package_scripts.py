@@ -22,9 +22,10 @@ class MaintainerScripts(unittest.TestCase):
         folder = tempfile.TemporaryDirectory()
         self.addCleanup(folder.cleanup)
         self.root = Path(folder.name)
-        for name in ("bin", "etc/stormo", "run/systemd/system", "usr/sbin"):
+        for name in ("bin", "etc/stormo", "run/systemd/system", "usr/sbin", "usr/lib/stormo"):
             (self.root / name).mkdir(parents=True)
         self.install("bin/systemctl", SYSTEMCTL)
+        self.install("usr/lib/stormo/running.sh", "echo stormo-node 2; echo stormo-agent@mqtt 2")
         self.install("bin/getent", "exit 0")
         self.install("bin/chown", 'shift; ls -d "$@" > /dev/null')
 
@@ -35,8 +36,9 @@ class MaintainerScripts(unittest.TestCase):
     def calls_of(self, script, *arguments):
         """Returns what the script asks of systemctl."""
         text = re.sub(r" /(etc|run)/", rf" {self.root}/\1/", (DEPLOY / "deb" / script).read_text())
+        text = text.replace("/usr/lib/", f"{self.root}/usr/lib/").replace("@PROTOCOL@", "2")
         environment = {"PATH": f"{self.root}/bin:{os.environ['PATH']}", "DPKG_ROOT": str(self.root)}
-        subprocess.run(["sh", "-c", text, script, *arguments], env=environment, check=True, timeout=30)
+        self.output = subprocess.check_output(["sh", "-c", text, script, *arguments], env=environment, text=True, timeout=30)
         return (self.root / "calls").read_text().splitlines()
 
     def test_a_first_installation_protects_the_configuration_and_starts_nothing(self):
@@ -48,6 +50,19 @@ class MaintainerScripts(unittest.TestCase):
     def test_an_upgrade_without_a_configuration_file_restarts_the_services(self):
         restarts = ["try-restart stormo-node.service", "try-restart stormo-agent@mqtt.service"]
         self.assertEqual(self.calls_of("postinst", "configure", "0.1.0"), ["daemon-reload", *restarts])
+
+    def test_an_upgrade_to_another_protocol_restarts_nothing_and_names_the_next_step(self):
+        for running in ("echo stormo-node 2; echo stormo-agent@mqtt 1", "echo stormo-node 12", "exit 1"):
+            with self.subTest(running):
+                self.install("usr/lib/stormo/running.sh", running)
+                self.assertEqual(set(self.calls_of("postinst", "configure", "0.8.0")), {"daemon-reload"})
+                self.assertIn("restart all hosts' services together", self.output)
+
+    def test_the_next_step_names_the_services_of_this_host(self):
+        self.install("usr/lib/stormo/running.sh", "echo stormo-gateway 1; echo stormo-node@2 1; echo stormo-agent@mqtt 1")
+        self.calls_of("postinst", "configure", "0.8.0")
+        for verb in ("stop", "start"):
+            self.assertIn(f"systemctl {verb} stormo-gateway stormo-agent@mqtt\n", self.output)
 
     def test_the_policy_can_forbid_the_restart_of_one_service(self):
         self.install("usr/sbin/policy-rc.d", '[ "$1" != stormo-node.service ] || exit 101')
