@@ -24,6 +24,9 @@ FUZZ_TARGETS ?=
 REPETITIONS ?= 20
 # The earlier commit that `make test-upgrade` begins with.
 FROM ?= $(shell cat .ci/last-release)
+# Its program is built once, and kept under the first eight digits of its commit.
+RELEASE_CACHE ?= $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/stormo-releases
+EARLIER ?= $(RELEASE_CACHE)/$(shell { git rev-parse --quiet --verify '$(FROM)^{commit}' || echo '$(FROM)'; } 2> /dev/null | cut -c 1-8)/stormo
 # How often `make stress` repeats its suites.
 TIMES ?= 20
 # With how many keys `make measure` adds a node.
@@ -130,7 +133,7 @@ help:
 	@echo "make test-long  test mutants, and real clusters, faults and pages with the release build; STORMO_LONG=1 adds many more rounds"
 	@echo "make test-slow  the slowest of such tests, which test-long leaves out; make test-processes runs both"
 	@echo "make test-processes TIERS=reference  run Celery's scenarios on RabbitMQ, after a scenario has changed"
-	@echo "make test-all  run the linters, the tests, the fuzzers briefly, and the rolling upgrade from the last release; list all failures at the end"
+	@echo "make test-all  run the linters, the tests, the fuzzers briefly, and the upgrade from the last release; list all failures at the end"
 	@echo "make stress SUITES=NAME  repeat process suites TIMES times beside a CPU load"
 	@echo "make soak    run all features together under random faults; ARGS='--seed 1 --seconds 600'"
 	@echo "make test-tools  install the browser, servers and HTTP clients that test-long uses"
@@ -255,14 +258,14 @@ test-all: test-tools
 
 # Upgrades a cluster under load from an earlier version to the present one: the program EARLIER, or the release build of FROM.
 test-upgrade: tests $(PROGRAM)
-ifeq ($(EARLIER),)
-	rm -rf .build-earlier && git worktree prune && git worktree add --force --detach .build-earlier $(FROM)
+	@[ -x $(EARLIER) ] || $(MAKE) $(EARLIER)
+	STORMO_EARLIER_BINARY=$(abspath $(EARLIER)) $(RUN_PROCESSES) '$(SUITES)' --tiers upgrade
+
+$(RELEASE_CACHE)/%/stormo:
+	rm -rf .build-earlier && git worktree prune && git worktree add --force --detach .build-earlier $*
 	$(MAKE) -C .build-earlier release
-	$(MAKE) test-upgrade EARLIER=$(CURDIR)/.build-earlier/$(RELEASE)
+	install -D .build-earlier/$(RELEASE) $@.new && mv $@.new $@
 	git worktree remove --force .build-earlier
-else
-	STORMO_EARLIER_BINARY=$(abspath $(EARLIER)) $(RUN_PROCESSES) . --tiers upgrade
-endif
 
 test-long: sim-mutants-recorded
 	$(MAKE) test OPTIMISED=1

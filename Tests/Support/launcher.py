@@ -47,6 +47,12 @@ def is_healthy(program, *flags, env=None):
     return subprocess.run([program, "status", *flags], env=env, capture_output=True, check=False).returncode == 0
 
 
+def protocol_version(program):
+    """The releases that speak version 1 have no command that prints it."""
+    result = subprocess.run([program, "protocol-version"], capture_output=True, check=False)
+    return 1 if result.returncode == os.EX_USAGE else int(result.stdout)
+
+
 def wait_until(condition, processes):
     """Ends the script with the processes' logs if one of them ends first, or if the time is over."""
     deadline = time.monotonic() + START_SECONDS_MAX

@@ -5,13 +5,17 @@ import Testing
 @testable import Stormo
 
 extension ProcessTests {
-    /// Two versions side by side: `make test-upgrade FROM=COMMIT` builds the earlier one.
+    /// A rolling upgrade: `make test-upgrade FROM=COMMIT` builds the earlier program. If that speaks another version of the protocol, the
+    /// present program stands in for it.
     @Suite struct UpgradeTests {
         private static let earlier = getenv("STORMO_EARLIER_BINARY").map { String(cString: $0) }
 
         @Test(.enabled(if: earlier != nil, "an earlier version is needed"))
         func `a cluster is upgraded under load, and no caller sees an error`() async throws {
-            let earlier = try #require(Self.earlier)
+            let choice =
+                #"[ "$("$1" protocol-version 2> /dev/null)" = "$("$2" protocol-version)" ] || shift; printf %s "$1""#
+            let earlier = try await runCommand(
+                ["/bin/sh", "-c", choice, "sh", try #require(Self.earlier), StormoProcess.binary], in: TestDirectory())
             var places = try NodePlace.loopback(3)
             // The program that follows as an argument gives way to the earlier one.
             for index in places.indices {

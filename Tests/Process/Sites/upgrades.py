@@ -1,8 +1,8 @@
-"""Drills on a cluster that an earlier program has founded, and that is upgraded node by node."""
+"""Drills on a cluster that an earlier program has founded, and that is upgraded in the manual's order."""
 
 import json
 
-from drill import GATEWAYS, Drill
+from drill import Drill
 from ledger import PREFIX
 from work import unique
 
@@ -19,14 +19,8 @@ class Upgrade(Drill):
         self._begin("the upgrade")
         await self._require(self._problems)
         before = await self._placement()
-        for name in (*self._layout.shape.nodes, *GATEWAYS):
-            server = self._cluster.servers[name]
-            if name not in GATEWAYS:
-                await self._cluster.command("node", "drain", name, "--wait", "60s")
-            if not server.child:
-                server.command[0] = self._program
-            elif code := await server.restart_with(self._program):
-                self._report([f"{name} has stopped with {code}"])
+        for names in self._cluster.upgrade_steps(self._program):
+            self._report(await self._cluster.upgrade(names, self._program))
         self._cluster.program = self._program
         await self._require(self._unexpected_problems)
         if (epoch := (await self._placement()).epoch) != before.epoch:

@@ -72,15 +72,12 @@ class Process(launcher.Process):
         super().kill()
         self.child = None
 
-    async def restart_with(self, program):
-        """Stops the process in an orderly way, and starts another program with the same arguments. Returns the exit code."""
+    async def stop(self):
+        """Stops the process in an orderly way, and returns its exit code."""
         # Without its child, the process does not count as having ended by itself.
         child, self.child = self.child, None
         child.terminate()
-        code = await asyncio.to_thread(child.wait, COMMAND_SECONDS_MAX)
-        self.command[0] = program
-        self.start()
-        return code
+        return await asyncio.to_thread(child.wait, COMMAND_SECONDS_MAX)
 
     @contextlib.contextmanager
     def killed(self):
@@ -201,6 +198,24 @@ class Cluster:
     def start_gateways(self):
         for process in (*(self.servers[name] for name in self._gateways), self.proxy):
             process.start()
+
+    def upgrade_steps(self, program):
+        """Returns the names of the servers that restart together, step by step. Only programs of one protocol version can roll."""
+        names = [*self.disks, *self._gateways]
+        return [[name] for name in names] if launcher.protocol_version(program) == launcher.protocol_version(self.program) else [names]
+
+    async def upgrade(self, names, program, *drain_flags):
+        """Performs one of `upgrade_steps` in the manual's order, and returns a finding for each server that has stopped badly."""
+        if len(names) == 1 and names[0] in self.disks:
+            await self.command("node", "drain", *names, "--wait", "60s", *drain_flags)
+        running = [name for name in names if self.servers[name].child]
+        nodes, gateways = ([self.servers[name] for name in running if (name in self.disks) == is_node] for is_node in (True, False))
+        codes = [code for group in (gateways, nodes) for code in await asyncio.gather(*(server.stop() for server in group))]
+        for name in names:
+            self.servers[name].command[0] = program
+        for server in (*nodes, *gateways):
+            server.start()
+        return [f"{server.name} has stopped with {code}" for server, code in zip((*gateways, *nodes), codes, strict=True) if code]
 
     def kill(self):
         for process in self.processes:

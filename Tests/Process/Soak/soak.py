@@ -80,7 +80,7 @@ def run_isolated(options):
     folder = tempfile.mkdtemp(prefix="stormo-soak-")
     namespaces = ["--net", "--pid", "--mount-proc", "--kill-child", *(["--map-root-user"] if os.geteuid() else [])]
     command = ["setpriv", "--pdeathsig", "KILL", "unshare", *namespaces, sys.executable, "-B", *sys.argv]
-    package = unpack_package(options.upgrade_from, folder) if options.upgrade_from else PACKAGE
+    package = PACKAGE if options.upgrade_from in (None, options.program) else unpack_package(options.upgrade_from, folder)
     environment = {"PATH": path, "HOME": folder, "PYTHONPATH": str(package), "TZ": "UTC", "SOAK_FOLDER": folder}
     environment["AWS_EC2_METADATA_DISABLED"] = "true"
     if subprocess.run(command, env=environment, check=False).returncode != 0:

@@ -3,6 +3,7 @@
 import asyncio
 import functools
 import time
+import urllib.error
 import urllib.request
 
 import stormo
@@ -19,29 +20,27 @@ class Upgrade(Run):
 
     async def _disturb(self):
         say(f"the loads use the package in {stormo.__path__[0]}")
-        for name in (*NODES, *GATEWAYS):
-            began, self.is_disturbed = time.time(), True
-            await self._upgrade(name)
+        for names in self.cluster.upgrade_steps(self.options.program):
+            began, self.is_disturbed, name = time.time(), True, ", ".join(names)
+            await self._upgrade(names)
             expected = ["different_versions"] if name in NODES[:-1] else []
             await self._require_or_abort(f"after {name}", functools.partial(self._status_problems, expected))
             self.disturbances.append((began, time.time()))
             self.is_disturbed = False
             await self._require_or_abort(f"after {name}", functools.partial(self._stalled_work, time.monotonic()))
-            say(f"{name} is upgraded, and all work has resumed after {time.time() - began:.0f} s")
-        self.cluster.program = self.options.program
-        await self._require_or_abort("after the upgrade", functools.partial(self._stalled_work, time.monotonic()))
+            say(f"{name}: upgraded, and all work has resumed after {time.time() - began:.0f} s")
         for load in self._loads.values():
             # A topic with two replicas needs both.
             if load.last_error and not load.fragile_activities:
                 self.verdict.fail(load.name, f"a client has seen an error: {load.last_error!r}")
 
-    async def _upgrade(self, name):
-        if name in NODES:
-            # The fragile topic needs both of its replicas.
-            await self.cluster.command("node", "drain", name, "--wait", "60s", "--accept-pause")
-        if (code := await self.cluster.servers[name].restart_with(self.options.program)) != 0:
-            self.verdict.fail("upgrade", f"{name} has stopped with {code}")
-        if name in GATEWAYS:
+    async def _upgrade(self, names):
+        # The fragile topic needs both of its replicas.
+        for finding in await self.cluster.upgrade(names, self.options.program, "--accept-pause"):
+            self.verdict.fail("upgrade", finding)
+        if GATEWAYS[-1] in names:
+            self.cluster.program = self.options.program
+        for name in filter(GATEWAYS.__contains__, names):
             await self._require_or_abort(f"after {name}", functools.partial(self._unused_gateway, name))
 
     async def _unused_gateway(self, name):
@@ -49,5 +48,8 @@ class Upgrade(Run):
             with urllib.request.urlopen(f"{self.cluster.url}/ready", timeout=COMMAND_SECONDS_MAX) as response:
                 return response.headers["X-Served-By"]
 
-        if name not in [await asyncio.to_thread(served_by) for _ in range(2 * len(GATEWAYS))]:
-            yield f"HAProxy does not use {name}"
+        try:
+            if name not in [await asyncio.to_thread(served_by) for _ in range(2 * len(GATEWAYS))]:
+                yield f"HAProxy does not use {name}"
+        except urllib.error.HTTPError as error:
+            yield f"HAProxy uses no gateway: {error}"

@@ -69,12 +69,8 @@ class Examination:
             return await self._alerts_during(asyncio.gather(self._upgrade(program)), "during the upgrade")
 
     async def _upgrade(self, program):
-        for name in self._nodes:
-            await self._cluster.command("node", "drain", name, "--wait", "60s")
-            await self._cluster.servers[name].restart_with(program)
-            await require(self._unready_gateways)
-        for name in GATEWAYS:
-            await self._cluster.servers[name].restart_with(program)
+        for names in self._cluster.upgrade_steps(program):
+            assert not await self._cluster.upgrade(names, program)
             await require(self._unready_gateways)
         await require(self._failing_requests)
 

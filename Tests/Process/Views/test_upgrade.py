@@ -1,4 +1,4 @@
-"""A rolling upgrade wakes nobody."""
+"""An upgrade wakes nobody."""
 
 import asyncio
 import os

@@ -28,7 +28,11 @@ TIERS = {
 # sweep keeps two cores busy by itself, and its own reads must succeed. Compressing the Debian package takes both cores too.
 # The dashboards are drawn in software, while the simulators run at sixty times their speed.
 # Ten thousand watches must resume within ten seconds. Views rightly blame a node that gets no CPU time, and so does `doctor` in Sites.
-ALONE = ("Outages/", "Views/", "Sites/", "Upgrade/sites", "Upgrade/views", "Streams/watches", "RetrySweep/whole", "PackageTests", "DashboardTests")
+# A restart of everything must pause calls for at most five seconds.
+ALONE = (
+    "Outages/", "Views/", "Sites/", "Upgrade/sites", "Upgrade/views", "Streams/watches", "RetrySweep/whole", "PackageTests", "DashboardTests",
+    "Restart", "Upgrade/programs", "Upgrade/installer", "Upgrade/soak",
+)
 
 
 def tier_of(name):
@@ -65,11 +69,12 @@ def script_suites(program, earlier_program):
     def isolated(name, folder, *arguments, **options):
         return pytest(name, [SCRIPTS / folder / "run", *arguments], 500, needs_namespaces=True, **options)
 
-    def drill(name, file):
+    def drill(name, file, obstacle=None, **variables):
         # The package's build finds the toolchain's licence by the `swiftc` on the path.
         return script(
             name, [SCRIPTS / "Deployment" / file, program, "{folder}/drill"], "the drill has passed", 1200,
-            needs=["/usr/sbin/sshd"], needs_namespaces=True, obstacle="it needs root" if os.geteuid() else None, PATH=os.environ["PATH"],
+            needs=["/usr/sbin/sshd"], needs_namespaces=True, obstacle="it needs root" if os.geteuid() else obstacle, PATH=os.environ["PATH"],
+            **variables,
         )
 
     def soak(name, *arguments, obstacle=None):
@@ -83,6 +88,7 @@ def script_suites(program, earlier_program):
     both = "test_browser or test_examples or test_scenarios or test_workers"
     separate = "test_worker_model or test_sharing or test_named_ids or test_interruptions or test_sweep"
     proxies = "test_proxies or test_live_page"
+    restart = "test_calls_outlast_a_restart_of_everything"
     # Each worker meets one kind of queue.
     sample = "[sync-owning] or [asyncio-ordered] or [node-owning_ordered] or [command-shared]"
     return [
@@ -133,7 +139,11 @@ def script_suites(program, earlier_program):
         soak("Soak/recoveries", "--seconds", "40", "--faults", "boot-behind", "unclean-election"),
         soak("Soak/zones", "--shape", "zones", "--seconds", "160"),
         soak("Soak/month", "--month"),
+        isolated("Restart", "Upgrades", "-k", restart),
+        isolated("Upgrade/programs", "Upgrades", "-s", "-k", f"not {restart}", obstacle=upgrade_obstacle, STORMO_EARLIER_BINARY=earlier_program),
+        drill("Upgrade/installer", "upgrade.sh", obstacle=upgrade_obstacle, EARLIER_BINARY=earlier_program),
         soak("Upgrade/soak", "--upgrade-from", earlier_program, obstacle=upgrade_obstacle),
+        soak("Upgrade/rolling", "--upgrade-from", program),
         *(
             isolated(f"Upgrade/{folder.lower()}", folder, "-k", "test_upgrade", obstacle=upgrade_obstacle, STORMO_EARLIER_BINARY=earlier_program or "")
             for folder in ("Sites", "Views")

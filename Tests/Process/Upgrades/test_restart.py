@@ -1,0 +1,22 @@
+"""All processes get SIGTERM at the same moment, and start again."""
+
+from collections.abc import Callable
+from pathlib import Path
+
+import kit
+from hosts import Hosts
+
+# docs/operations/upgrades.md states it.
+CALL_SECONDS_MAX = 5
+
+
+def test_calls_outlast_a_restart_of_everything(start_hosts: Callable[..., Hosts]) -> None:
+    hosts = start_hosts(kit.BINARY)
+    with hosts.calls(kit.PROJECT, CALL_SECONDS_MAX):
+        hosts.upgrade()
+
+
+def test_calls_of_the_released_packages_outlast_such_an_upgrade(start_hosts: Callable[..., Hosts], earlier: str, tmp_path: Path) -> None:
+    hosts = start_hosts(earlier)
+    with hosts.calls(kit.unpack_release(tmp_path), CALL_SECONDS_MAX):
+        hosts.upgrade()
