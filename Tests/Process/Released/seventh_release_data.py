@@ -27,6 +27,7 @@ SEEDS = ",".join(ADDRESSES.values())
 REPLICAS = 5
 ACCOUNTS = b"\0gateway/accounts"
 COPIES = [b"\0gateway/copy/%d/accounts" % number for number in range(7)]
+CLAIMS = b"\0idempotent/"
 # Requests with an idempotency key: a stored response, a stored refusal, and one whose gateway dies while it holds the claim.
 INCREMENT = ("POST", "/kv/increment", {"key": "counter", "by": 5}, None, {"Idempotency-Key": "increment"})
 REFUSED = ("PUT", "/kv/seat", {"value": "late"}, None, {"If-None-Match": "*", "Idempotency-Key": "refused", "Idempotency-Scope": "retried"})
@@ -106,7 +107,15 @@ def leave_claim_open(gateway):
         with contextlib.suppress(OSError):
             gateway.attempt(*WAITING)
 
+    def count_claims():
+        request = {"prefix": CLAIMS.hex(), "after": "", "limit": 1000, "keys_only": True, "descending": False}
+        return len(client.ask(lambda: list(client.addresses), "scanRequest", request)["items"])
+
+    client = wire_client(SEEDS)
+    before = count_claims()
     threading.Thread(target=wait, daemon=True).start()
+    # The other request would take the key if it came first.
+    eventually("the request has its claim", lambda: count_claims() > before)
     eventually("the request waits", lambda: gateway.attempt(*WAITING[:2], {**WAITING[2], "owner": "other", "wait_ms": 0}, *WAITING[3:])[0] == 422)
 
 
