@@ -9,10 +9,10 @@ extension RegisterReplica {
     func acceptsUnread(_ accept: Accept, _ context: NodeContext) -> Bool {
         // A full disk takes a write or not depending on the stored value.
         guard context.store.readOnlyReason == nil, accept.ballot.time > context.ceiling.floor else { return false }
-        guard accept.ballot >= context.promises.promised(for: accept.key) || Mutation.unreadAcceptIgnoresPromise.isOn
-        else { return false }
-        // The census has to learn what a deletion frees.
-        if case .tombstone = accept.cell.content, accept.key.isSystem { return false }
+        let promised = context.promises.promised(for: accept.key)
+        guard accept.ballot >= promised || Mutation.unreadAcceptIgnoresPromise.isOn else { return false }
+        // The census has to learn what a deletion frees, and what a round replaces. The round's promise has just read the key.
+        if accept.key.isSystem, promised != .zero || accept.cell.content == .tombstone { return false }
         return context.store.exceedsStoredBallots(accept.ballot, of: accept.key) || Mutation.acceptsAllUnread.isOn
     }
 }
