@@ -7,6 +7,7 @@ package struct ClusterTimeHealth {
     package private(set) var problems: [Problem] = []
     package private(set) var notes: [String] = []
 
+    /// Compares the nodes' statistics on their clocks.
     package init(_ answers: ClusterAnswers) {
         let nodes = answers.reportingNodes
         func reports(_ statistic: Statistic) -> [(name: String, ms: UInt64)] {

@@ -26,6 +26,7 @@ package struct Delays {
     /// The delays that have ended.
     package private(set) var notes: [String] = []
 
+    /// Reads the nodes' statistics of the last minute.
     package init(_ answers: ClusterAnswers) {
         let nodes = answers.reportingNodes
         // Causes come before their symptoms.

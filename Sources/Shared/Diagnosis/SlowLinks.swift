@@ -9,6 +9,7 @@ package struct SlowLinks {
     /// One for each such node.
     package let notes: [String]
 
+    /// Reads the round trips that the nodes report.
     package init(_ answers: ClusterAnswers) {
         let nodes = answers.reportingNodes.compactMap { node in
             node.statistics[.peerRoundTrip].map { (name: node.name, ms: $0, isDistant: node.statistics[.distant] == 1) }

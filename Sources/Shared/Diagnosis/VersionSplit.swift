@@ -18,6 +18,7 @@ package struct VersionSplit: Sendable {
     /// Both sides of the split; empty if there is none.
     var nodes: Set<NodeID> { Set(versions.keys) }
 
+    /// Learns both versions from each refusal that a node reports.
     package mutating func record(_ report: PeerReport, of node: NodeID) {
         for peer in report.peers {
             guard let mismatch = peer.failure.flatMap(VersionMismatch.init(in:)) else { continue }

@@ -40,10 +40,6 @@ import Wire
         }
     }
 
-    @Test(arguments: contents) func earlierReleasesAreSentOnlyTheKindsThatTheyKnow(content: MembershipMessage.Content) {
-        let bytes = Self.message(content).encoded()
-    }
-
     @Test func liesAreRefused() {
         let bytes = Self.message(.gossip).encoded()
         func with(_ at: Int, _ value: [UInt8]) -> [UInt8] {

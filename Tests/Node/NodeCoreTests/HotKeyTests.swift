@@ -7,10 +7,10 @@ import Wire
 /// Compare-and-sets beside transactions that never leave their key alone, on virtual time.
 @Suite struct HotKeyTests {
     /// Runs four transacting clients and one that compares, and counts their writes. The latter may learn from its refusals.
-    private func compete(seed: UInt64, comparing: Bool = true, learning: Bool) -> (
+    private func compete(seed: UInt64, comparing: Bool = true, learning: Bool, limits: CoreLimits = CoreLimits()) -> (
         committed: Int, applied: Int, refused: Int
     ) {
-        let (scene, key) = (TransactionCluster(seed: seed), Key("hot"))
+        let (scene, key) = (TransactionCluster(seed: seed, limits: limits), Key("hot"))
         let (node, increment) = (scene.replicas(of: key)[0], Message.transact(scene.increment([key])))
         var version = Ballot.zero
         func compare() -> Int {
@@ -41,7 +41,10 @@ import Wire
     }
 
     @Test func `writes that never use their turn leave transactions most of the time`() {
-        let undisturbed = compete(seed: 1, comparing: false, learning: false).committed
+        // Any rival ends a streak, so the measure is the rate without streaks.
+        var limits = CoreLimits()
+        limits.transactions.streakKeysMax = 0
+        let undisturbed = compete(seed: 1, comparing: false, learning: false, limits: limits).committed
         #expect(compete(seed: 1, learning: false).committed > undisturbed / 2)
     }
 }

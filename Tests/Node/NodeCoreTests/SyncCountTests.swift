@@ -15,7 +15,7 @@ import Wire
 
     private static let syncMs: UInt64 = 60
     // The default's ten minutes take long to simulate.
-    private let scene = busyCluster(upkeepMs: 65_000)
+    private var scene = busyCluster(upkeepMs: 65_000)
 
     private static func busyCluster(upkeepMs: UInt64) -> TransactionCluster {
         var limits = CoreLimits()
@@ -74,9 +74,13 @@ import Wire
     }
 
     @Test(arguments: zip(Request.allCases, [0, 1, 1, 1, 1, 0, 1, 1, 0, 2, 3, 1, 1, 2, 2] as [UInt64]))
-    func `a request takes its number of syncs, whenever it follows the last one`(request: Request, expected: UInt64)
+    mutating func `a request takes its number of syncs, whenever it follows the last one`(
+        request: Request, expected: UInt64
+    )
         throws
     {
+        // The upkeep of ceilings syncs by the clock, whatever the last request was. The next test covers it.
+        scene = Self.busyCluster(upkeepMs: 0)
         let node = try #require(scene.log()).primary
         let counts = try (0..<10).map {
             try syncs(of: request, on: Key("k\($0)"), at: node, afterRestMs: 150 + 13 * $0)

@@ -105,10 +105,10 @@ import Wire
         #expect(scene.number(of: a) == Int64(responses.count { $0?.transacted != nil }))
     }
 
-    @Test func `a stuck transaction is reported, survives a restart, and ends with its topic`() {
+    @Test func `a batch that its partition cannot take is deferred after a restart, and ends with its topic`() {
         let scene = TransactionCluster()
-        func overdue() -> [UInt64?] {
-            scene.cluster.nodes.map { $0?.gauges.first { $0.name == "transactions_overdue" }?.value }
+        func deferred() -> [UInt64?] {
+            scene.cluster.nodes.map { $0?.gauges.first { $0.name == Statistic.deferredBatches.name }?.value }
         }
         let strict = CreateTopic(name: "strict", configuration: TopicConfiguration(partitions: 1, minInSync: 3))
         var request = scene.increment([a], publishing: true)
@@ -124,11 +124,11 @@ import Wire
         for node in 0..<2 { scene.cluster.crash(node) }
         for node in 0..<2 { scene.cluster.restart(node) }
         scene.cluster.run(forMs: 5_000)
-        #expect(overdue() == [1, 1, nil])
+        #expect(deferred() == [1, 1, nil])
         #expect(scene.number(of: a) == 2)
         #expect(scene.ask(.deleteTopic(.init(name: "strict"))) == .deleted)
         scene.cluster.run(forMs: 5_000)
-        #expect(overdue() == [0, 0, nil])
+        #expect(deferred() == [0, 0, nil])
         #expect(scene.ask(.transact(scene.increment([a])))?.transacted?.writes.first?.number == 3)
     }
 

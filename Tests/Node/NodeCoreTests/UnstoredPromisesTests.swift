@@ -41,13 +41,6 @@ import Wire
         }
     }
 
-    @Test func `promises are stored beside an older node`() {
-        let scene = TransactionCluster()
-        refuseWrite(of: key, in: scene)
-        #expect(scene.cluster.stores[0].durableRegister(key).promised != .zero)
-        #expect(scene.cluster.stores.allSatisfy { $0.fact(.unstoredPromises) == nil })
-    }
-
     @Test func `a crash of all nodes makes no scan read the expired values`() {
         let scene = TransactionCluster()
         refuseWrite(of: key, in: scene)

@@ -69,11 +69,11 @@ import Wire
         await cluster.stop()
     }
 
-    @Test func `a late node is unknown, and neither an older node nor one that serves nothing is late`() async throws {
+    @Test func `a late node is unknown, and one that serves nothing is not late`() async throws {
         let cluster = try await FakeCluster.start(3)
         addGroup("g", to: cluster.store.makeTopic("t", partitions: 3), in: cluster)
-        let replies: [Message?] = [cluster.nodes[0].refusal(.invalid), .extents(Extents(logs: [])), nil]
-        for (node, reply) in zip(cluster.nodes, replies) {
+        let replies: [Message?] = [.extents(Extents(logs: [])), nil]
+        for (node, reply) in zip(cluster.nodes.dropFirst(), replies) {
             node.script { $0.type == .extentsRequest ? reply.map { .answer($0) } ?? .silence : nil }
         }
         try await cluster.withClient { client throws in

@@ -10,7 +10,7 @@ extension StormoClient {
     package var hybridTime: HybridTime { router.engine.clock.now() }
 
     /// The same, or nil while the client has never known a ring, and so has only its host's clock.
-    package var timeForWriteIDs: HybridTime? { router.engine.hasMetRing.load(ordering: .relaxed) ? hybridTime : nil }
+    package var timeForWriteIDs: HybridTime? { router.engine.contact.hasMetRing ? hybridTime : nil }
 
     /// Finds out what became of a plain overwrite that was confined to `window`, and makes it if it is missing.
     /// - Parameter begunBy: a time of the cluster at which the first attempt had been requested.

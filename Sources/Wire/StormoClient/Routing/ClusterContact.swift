@@ -5,8 +5,15 @@ import WireTransport
 final class ClusterContact: Sendable {
     /// By the monotonic clock; 0 while no connection is open.
     private let atMs = Atomic<UInt64>(0)
+    private let isRingKnown = Atomic(false)
 
-    func record() { atMs.store(SystemClock.monotonicMs, ordering: .relaxed) }
+    /// Whether any response has had a ring.
+    var hasMetRing: Bool { isRingKnown.load(ordering: .relaxed) }
+
+    func record(hasRing: Bool) {
+        atMs.store(SystemClock.monotonicMs, ordering: .relaxed)
+        isRingKnown.store(hasRing, ordering: .relaxed)
+    }
 
     func reset() { atMs.store(0, ordering: .relaxed) }
 

@@ -224,8 +224,7 @@ final class NodeLink: ConnectionDelegate, @unchecked Sendable {
         _ = engine.clock.merge(connection.peerTime, from: connection.peer.id)
         // The node answers in order, so the time is known before the ring.
         clockProbe = ClockProbe()
-        // Commands hold no claims.
-        if engine.configuration.role != .tool { timingProbe.send(on: connection) }
+        if engine.configuration.findsLostWrites { timingProbe.send(on: connection) }
         _ = askForTime()
         engine.opened(self)
     }

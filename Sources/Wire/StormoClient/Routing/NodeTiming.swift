@@ -3,7 +3,7 @@ import Wire
 import WireTransport
 
 /// The largest `node.operation-timeout` and `node.clock-drift-max` that any node has reported to this client, and at least the
-/// client's own. They never fall, because a write that was sent under a larger value may still be under way.
+/// client's own. Only a client that looks for lost writes asks, as gateways do. They never fall, because a write that was sent under a larger value may still be under way.
 package final class NodeTiming: Sendable {
     private let timeout: Atomic<UInt64>
     private let drift: Atomic<UInt64>
@@ -13,7 +13,9 @@ package final class NodeTiming: Sendable {
         drift = Atomic(configuration.clockDriftMaxMs)
     }
 
+    /// How long a node may work on an operation.
     package var operationTimeoutMs: UInt64 { timeout.load(ordering: .relaxed) }
+    /// How far the times of two nodes may differ.
     package var clockDriftMaxMs: UInt64 { drift.load(ordering: .relaxed) }
 
     /// How long after its stamp a write without a bound can take effect: a node takes it for an operation's timeout and the clocks'

@@ -178,6 +178,9 @@ final class Operation: @unchecked Sendable {
         return .refused(.boundPassed, "the write missed the window of its write id: send it with an Idempotency-Key")
     }
 
+    /// Whether it needs a permit that outlasts it, and the node has yet to report how long that is.
+    func awaitsTiming(of link: NodeLink) -> Bool { permit != nil && link.timingProbe.isWaiting }
+
     /// How long after its stamp it can take effect if it is sent on this link. A producer's number and a topic's id fence a batch.
     func lifetimeMs(on link: NodeLink, _ engine: RouterEngine) -> UInt64 {
         let hasBound =

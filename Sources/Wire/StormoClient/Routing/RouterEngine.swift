@@ -18,7 +18,6 @@ final class RouterEngine: @unchecked Sendable {
     let spans = SpanReporter()
     /// The cluster as last heard, for every thread.
     let cluster = Mutex<ClusterState?>(nil)
-    let hasMetRing = Atomic(false)
 
     private enum Lifecycle {
         case idle
@@ -187,8 +186,7 @@ final class RouterEngine: @unchecked Sendable {
         let time = time ?? clock.now()
         if let refusal = operation.refusal(on: link, stamped: time) { return fail(operation, refusal) }
         guard operation.largeBytes == 0 || link.takesLargeWrite else { return hold(operation, for: link, now) }
-        // The permit must outlast the write, whose lifetime this node has yet to report.
-        if operation.permit != nil, link.timingProbe.isWaiting { return noNode(operation, now) }
+        if operation.awaitsTiming(of: link) { return noNode(operation, now) }
         if let permit = operation.permit,
             !permit.admitWrite(settledAtMs: time.milliseconds + operation.lifetimeMs(on: link, self))
         {
@@ -566,11 +564,10 @@ final class RouterEngine: @unchecked Sendable {
             if let link = open[state.answeredBy], !confirm(received.clusterID, of: link) { return }
             guard received.clusterID == clusterID, received.epoch >= epoch else { return }
             ring = KnownRing(received)
-            hasMetRing.store(true, ordering: .relaxed)
         } else if ring != nil {
             return
         }
-        contact.record()
+        contact.record(hasRing: ring != nil)
         for (node, isDoubted) in state.doubts { open[node]?.isDoubted = isDoubted }
         let previous = cluster.withLock { $0 }
         // Who is cut off is not believed while somebody answers who sees more of the cluster.

@@ -13,5 +13,8 @@ extension Statistic {
     package static let transferRangesDone = Statistic("transfer_ranges_done", "Of these, ranges that are copied.")
     package static let transferLeftMs = Statistic("transfer_left_ms", "Estimated time until all are copied.")
 
-    static let ofRing = [ringEpoch, ringJoint, transferRangesTotal, transferRangesDone, transferLeftMs, graceMs]
+    static let ofRing = [
+        ringEpoch, ringJoint, transferRangesTotal, transferRangesDone, transferLeftMs, graceMs, operationTimeoutMs,
+        clockDriftMaxMs, refusesGatewayVersion,
+    ]
 }

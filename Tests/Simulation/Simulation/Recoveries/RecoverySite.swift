@@ -7,6 +7,7 @@ final class RecoverySite {
     static let reviewMs: UInt64 = 300
     static let producerAgeMs: UInt64 = 1_000
     static let stateKey = QueueKey.state(queue: "q", id: 1, partition: 0).key
+    static let lettersKey = QueueKey.letters(queue: "q", id: 1).key
     private static let topicKey = TopicRegister.key("r")
 
     private let scene: TransactionCluster
@@ -54,6 +55,11 @@ final class RecoverySite {
         let request = Message.writeRequest(WriteRequest(key: key, consistency: .serial, change: change))
         if case .writeAnswer(let answer)? = scene.ask(request, at: livingNode) { return answer }
         return nil
+    }
+
+    func commit(_ redrive: RedriveCommit) -> Transacted? {
+        scene.ask(.transact(redrive.transaction(stateKey: Self.stateKey, lettersKey: Self.lettersKey)), at: livingNode)?
+            .transacted
     }
 
     private func storeRegister() { _ = write(register.encoded, to: Self.topicKey, if: .none) }

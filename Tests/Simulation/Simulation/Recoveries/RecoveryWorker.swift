@@ -61,7 +61,8 @@ final class RecoveryWorker {
     func redrive(_ record: Record, at offset: Offset, copyExpiryMs: UInt64) -> Bool {
         attachments[.copy(offset: offset, expiryMs: copyExpiryMs)] = QueueCopy.encode(record)
         let message = QueueRedrive(offset: offset, key: nil, copyExpiryMs: copyExpiryMs)
-        return settles { .redrive($0, partition: 0, [message], closing: nil) }
+        let closure = LetterClosure(ClosedLetters(), replacing: site.read(RecoverySite.lettersKey)?.version)
+        return settles { .redrive($0, partition: 0, [message], closing: closure) }
     }
 
     /// The worker of a restored cluster. Copies and shelves never change, so it shares them.
@@ -111,6 +112,9 @@ final class RecoveryWorker {
                 return .round(.failure(.unknown(Refusal())))
             }
             return .round(.success(answer.applied ? .applied(answer.version) : .found(answer.current)))
+        case .round(.redrive(let redrive)):
+            guard let response = site.commit(redrive) else { return .round(.failure(.unknown(Refusal()))) }
+            return .round(RedriveCommit.outcome(of: response).map { .success($0) } ?? .failure(.failed(Refusal())))
         case .fetch(let offset, _):
             guard let found = site.fetch(from: offset) else { return .fetched(.failure(.failed(Refusal()))) }
             let items = found.batches.flatMap { (try? $0.entries()) ?? [] }.filter { $0.offset >= offset }
@@ -124,7 +128,7 @@ final class RecoveryWorker {
         case .chore(let number, .shelve(let shelving), _):
             attachments[.shelf(id: shelving.id)] = shelving.shelf.encoded
             return .chore(number: number, .success(([.shelve(shelving)], 0)))
-        case .round(.redrive), .chore, .delete, .transact: return nil
+        case .chore, .delete, .transact: return nil
         }
     }
 }
