@@ -113,7 +113,7 @@ TIERS ?= usual slow
 SUITES ?= .
 LANES ?= 4
 
-SWIFT_MIN := 6.2
+SWIFT_MIN := 6.3
 PACKAGES := liblz4-dev libsqlite3-dev libssl-dev libjemalloc-dev libmosquitto-dev libjs-leaflet libjs-chart.js tzdata ca-certificates
 TEST_PACKAGES := python3 strace sqlite3 openssl git $(if $(shell command -v node),,nodejs)
 # Tools of the process tests. Debian starts some of them as services, so only `make test-tools` installs them.

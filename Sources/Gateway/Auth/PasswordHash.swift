@@ -78,20 +78,13 @@ package struct PasswordHash: Sendable, Hashable {
         return isDerived == 1 ? key : nil
     }
 
-    private static func bytes(_ text: Substring) -> [UInt8]? {
-        let padding = String(repeating: "=", count: (4 - text.utf8.count % 4) % 4)
-        return Data(base64Encoded: text + padding).map(Array.init)
-    }
+    private static func bytes(_ text: Substring) -> [UInt8]? { Data(unpaddedBase64: text).map(Array.init) }
 }
 
 extension PasswordHash: CustomStringConvertible {
     /// The text to keep in a configuration.
     package var description: String {
-        func text(_ bytes: [UInt8]) -> String {
-            var text = Data(bytes).base64EncodedString()
-            while text.hasSuffix("=") { text.removeLast() }
-            return text
-        }
+        func text(_ bytes: [UInt8]) -> String { Data(bytes).base64EncodedString(options: .omitPaddingCharacter) }
         return "$scrypt$ln=\(logRounds),r=\(blockSize),p=\(parallelism)$\(text(salt))$\(text(key))"
     }
 }

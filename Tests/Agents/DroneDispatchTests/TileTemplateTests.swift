@@ -26,6 +26,8 @@ import Testing
         ("https://*.example.org/{z}/{x}/{y}.png", "a host name"),
         ("https://tiles.example.org;script-src/{z}/{x}/{y}.png", "a host name"),
         ("https://tiles.example.org:70000/{z}/{x}/{y}.png", "a port"),
+        ("https://tile%73.example.org/{z}/{x}/{y}.png", "a host name"),
+        ("https://[::1]/{z}/{x}/{y}.png", "a host name"),
         ("https:///{z}/{x}/{y}.png", "a host name"),
     ])
     func `a bad template is refused with its cause`(text: String, cause: String) {

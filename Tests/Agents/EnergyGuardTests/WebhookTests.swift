@@ -49,10 +49,12 @@ import Testing
         let six = try #require(WebhookURL("https://[::1]:8443/hook/s3cret#top"))
         #expect(six.host == "::1" && six.port == 8_443 && six.path == "/hook/s3cret")
         #expect("\(six)" == "https://[::1]:8443/…")
+        #expect(WebhookURL("http://a/b%20|?c[]=%20")?.path == "/b%20|?c[]=%20")
         #expect([plain, secure, six].map(\.serverName) == [nil, "example.org", nil])
         for text in [
             "http://[::1", "http://[::1]80", "http://[]/", "", "example.org", "ftp://x", "https://", "http://a:b/",
-            "http://a:70000", "http://me@x/", "http://a b/",
+            "http://a:70000", "http://me@x/", "http://a b/", "http://a:/", "http://a:0/", "http://a%0Ab/",
+            "http://a:99999999999999999999/",
         ] {
             #expect(WebhookURL(text) == nil, "\(text)")
         }
@@ -96,6 +98,7 @@ import Testing
         let targets = [
             "/z": "https://a.example/z", "z?q=a:b": "https://a.example/x/z?q=a:b", "?k=2": "https://a.example/x/y?k=2",
             "//b.example/z": "https://b.example/z", "HTTPS://b.example:8443/Z": "https://b.example:8443/Z",
+            "../z?c[]=%20": "https://a.example/z?c[]=%20",
         ]
         for (location, text) in targets {
             let target = try #require(WebhookURL(text))

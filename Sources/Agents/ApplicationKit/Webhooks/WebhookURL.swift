@@ -1,3 +1,4 @@
+import FoundationEssentials
 import NIOCore
 
 /// The address of a webhook.
@@ -16,23 +17,10 @@ package struct WebhookURL: Hashable, Sendable, CustomStringConvertible {
 
     /// Reads `http://host:port/path` or `https://…`, with an IPv6 address in brackets; nil for anything else.
     package init?(_ text: String) {
-        let schemes = [("https://", true, 443), ("http://", false, 80)]
-        guard let (scheme, isSecure, usualPort) = schemes.first(where: { text.hasPrefix($0.0) }) else { return nil }
-        let rest = text.dropFirst(scheme.count).prefix { $0 != "#" }
-        let authority = rest.prefix { $0 != "/" && $0 != "?" }
-        guard !authority.contains("@"), text.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F }) else { return nil }
-        let bracket = authority.hasPrefix("[") ? authority.firstIndex(of: "]") : nil
-        let host = bracket.map { authority[..<$0].dropFirst() } ?? authority.prefix { $0 != ":" && $0 != "[" }
-        let behind = authority[host.endIndex...].dropFirst(bracket == nil ? 0 : 1)
-        guard !host.isEmpty, behind.isEmpty || behind.hasPrefix(":"),
-            let port = behind.isEmpty ? usualPort : Int(behind.dropFirst()), (1...65_535).contains(port)
-        else { return nil }
-        self.isSecure = isSecure
-        self.authority = String(authority)
-        self.host = String(host)
-        self.port = port
-        let target = rest[authority.endIndex...]
-        path = target.hasPrefix("/") ? String(target) : "/" + target
+        guard let url = try? ServerURL(text, schemes: ["https", "http"]) else { return nil }
+        isSecure = url.scheme == "https"
+        (authority, host, port) = (url.authority, url.host, url.port ?? (url.scheme == "https" ? 443 : 80))
+        path = url.target.hasPrefix("/") ? String(url.target) : "/" + url.target
         self.text = text
     }
 
@@ -40,20 +28,14 @@ package struct WebhookURL: Hashable, Sendable, CustomStringConvertible {
     var serverName: String? { (try? SocketAddress(ipAddress: host, port: port)) == nil ? host : nil }
 
     /// Returns the address that a reference such as a `Location` header names, relative to this one (RFC 3986, section 5.2).
-    /// Dot segments are left to the server.
+    /// Its query stays as it is, for the reason of ``ServerURL/rest``.
     package func resolving(_ reference: String) -> WebhookURL? {
         let head = reference.prefix { !"/?#".contains($0) }
         if head.contains(":") { return WebhookURL(head.lowercased() + reference.dropFirst(head.count)) }
-        if reference.hasPrefix("//") { return WebhookURL("\(scheme):\(reference)") }
-        let file = path.prefix { $0 != "?" }
-        let base: Substring
-        switch reference.first {
-        case nil, "#": return nil
-        case "/": base = ""
-        case "?": base = file
-        default: base = file[...(file.lastIndex(of: "/") ?? file.startIndex)]
-        }
-        return WebhookURL("\(scheme)://\(authority)\(base)\(reference)")
+        guard !reference.isEmpty, !reference.hasPrefix("#"), ServerURL.isPrintable(reference) else { return nil }
+        let (place, base) = (reference.prefix { !"?#".contains($0) }, String(text.prefix { !"?#".contains($0) }))
+        let resolved = place.isEmpty ? base : URL(string: String(place), relativeTo: URL(string: base))?.absoluteString
+        return resolved.flatMap { WebhookURL($0 + reference[place.endIndex...]) }
     }
 
     private var scheme: String { isSecure ? "https" : "http" }

@@ -1,3 +1,4 @@
+import ApplicationKit
 import Settings
 
 /// The URL of a server's raster tiles in the XYZ scheme, such as `https://tiles.example.org/{z}/{x}/{y}.png`.
@@ -12,32 +13,18 @@ struct TileTemplate: Sendable, Hashable {
     private static let placeholders = ["{z}", "{x}", "{y}", "{-y}", "{r}"]
 
     init(_ text: String) throws(ValueProblem) {
-        guard text.utf8.count <= Self.bytesMax, text.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F }) else {
-            throw Self.problem("a URL of at most \(Self.bytesMax) ASCII characters without spaces")
-        }
+        guard text.utf8.count <= Self.bytesMax else { throw Self.problem(.characters) }
         url = text.replacing("{s}", with: "a")
-        guard let scheme = ["https://", "http://"].first(where: url.hasPrefix) else {
-            throw Self.problem("a URL that begins with https:// or http://")
-        }
-        let rest = url.dropFirst(scheme.count)
-        let authority = rest.prefix { !"/?#".contains($0) }
-        try Self.check(authority: authority)
-        try Self.check(path: rest.dropFirst(authority.count).prefix { $0 != "#" })
-        origin = scheme + authority
-    }
-
-    private static func check(authority: Substring) throws(ValueProblem) {
-        guard !authority.contains("@") else {
-            throw problem("a URL without a user and password, which browsers do not send for images")
-        }
-        let parts = authority.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
-        let isHost = parts[0].split(separator: ".", omittingEmptySubsequences: false).allSatisfy { label in
+        let server: ServerURL
+        do { server = try ServerURL(url, schemes: ["https", "http"]) } catch { throw Self.problem(error) }
+        // The host is decoded, so this examines the text that becomes the origin.
+        let name = server.authority.prefix { $0 != ":" }
+        let isName = name.split(separator: ".", omittingEmptySubsequences: false).allSatisfy { label in
             !label.isEmpty && label.allSatisfy { $0.isLetter || $0.isNumber || $0 == "-" }
         }
-        let isPort = parts.dropFirst().allSatisfy { $0.allSatisfy(\.isNumber) && UInt16($0) ?? 0 > 0 }
-        guard isHost, isPort else {
-            throw problem("a host name or an IPv4 address, optionally with a port from 1 to 65535")
-        }
+        guard isName else { throw Self.problem(.address) }
+        try Self.check(path: server.target)
+        origin = server.origin
     }
 
     private static func check(path: Substring) throws(ValueProblem) {
@@ -47,6 +34,15 @@ struct TileTemplate: Sendable, Hashable {
         let others = placeholders.reduce(String(path)) { $0.replacing($1, with: "") }
         guard !others.contains("{"), !others.contains("}") else {
             throw problem("no placeholder other than {s}, \(placeholders.joined(separator: ", "))")
+        }
+    }
+
+    private static func problem(_ defect: ServerURL.Defect) -> ValueProblem {
+        switch defect {
+        case .characters: problem("a URL of at most \(bytesMax) ASCII characters without spaces")
+        case .scheme: problem("a URL that begins with https:// or http://")
+        case .credentials: problem("a URL without a user and password, which browsers do not send for images")
+        case .address: problem("a host name or an IPv4 address, optionally with a port from 1 to 65535")
         }
     }
 

@@ -1,3 +1,4 @@
+import ApplicationKit
 import Wire
 
 /// The address of a broker: `mqtt://HOST[:PORT]`, or `mqtts://HOST[:PORT]` for TLS.
@@ -6,14 +7,11 @@ struct BrokerURL: Equatable, Sendable, CustomStringConvertible {
     let usesTLS: Bool
 
     init?(_ text: String) {
-        usesTLS = text.hasPrefix("mqtts://")
-        guard usesTLS || text.hasPrefix("mqtt://") else { return nil }
-        let rest = String(text.dropFirst(usesTLS ? 8 : 7).dropLast(text.hasSuffix("/") ? 1 : 0))
-        guard !rest.contains(where: { "@/?#".contains($0) }),
-            let address = HostPort(parsing: rest) ?? HostPort(parsing: rest + (usesTLS ? ":8883" : ":1883")),
-            address.port > 0
-        else { return nil }
-        self.address = address
+        guard let url = try? ServerURL(text, schemes: ["mqtts", "mqtt"]), ["", "/"].contains(url.rest) else {
+            return nil
+        }
+        usesTLS = url.scheme == "mqtts"
+        address = HostPort(host: url.host, port: url.port ?? (url.scheme == "mqtts" ? 8_883 : 1_883))
     }
 
     var description: String { "\(usesTLS ? "mqtts" : "mqtt")://\(address)" }
