@@ -83,19 +83,18 @@ struct StoredCityTests {
         #expect(error?.problem.contains(cause) == true)
     }
 
-    @Test func aReleasedReaderFindsEveryRestrictionOrRefusesTheDocument() async throws {
-        struct Released: Decodable {
-            var noFly: [ZonesConfig.Area]
-        }
+    @Test func onlyAPlainCityIsStoredWithPolygonsInNoFly() async throws {
         let store = memoryStore(cluster, clock: clock)
-        let center = GeoPoint(latitude: 41.885, longitude: 12.5)
-        _ = try await store.close(.circle(center: center, radiusM: 300), name: "Fire", end: .after(60_000))
-        let seen = try JSONDocument.decode(Released.self, from: try await stored(), names: .snakeCase).noFly
-        #expect(seen.map(\.name) == ["Ciampino", "Fire"])
-        #expect(seen[1].polygon.allSatisfy { GeoPoint(latitude: $0[1], longitude: $0[0]).distance(to: center) > 301 })
-        try await store.change(city: rome(withAreas: 13, name: "a"))
-        let bytes = try await stored()
-        #expect(throws: DecodingError.self) { try JSONDocument.decode(Released.self, from: bytes, names: .snakeCase) }
+        for (count, isPlain) in [(12, true), (13, false)] {
+            try await store.change(city: rome(withAreas: count, name: "a"))
+            let text = String(decoding: try await stored(), as: UTF8.self)
+            #expect(text.contains(#""no_fly""#) == isPlain && text.contains(#""version":2"#) != isPlain)
+        }
+    }
+
+    @Test func theCoveringPolygonsOfAnEarlierReleaseAreIgnored() throws {
+        let cover = #""no_fly":[{"id":"ring","name":"Ring","polygon":[[7.6,45],[7.7,45],[7.6,45.1]]}],"version":2"#
+        #expect(try city(Self.version2.replacing(#""version":2"#, with: cover)) == city(Self.version2))
     }
 
     @Test func aCityLargerThanOneValueIsStoredInPartsThatAreDeletedLater() async throws {

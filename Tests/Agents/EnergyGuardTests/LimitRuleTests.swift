@@ -152,7 +152,7 @@ extension EngineProbe {
         }
     }
 
-    @Test func theStoredFormKeepsAdditionsWhereTheReleaseIgnoresThem() throws {
+    @Test func theStoredFormOfEarlierReleasesIsRead() throws {
         let served = """
             {"default":{"amp":32,"dkwh":0.2,"for_minutes":{"kw":10},"kw":10,"phases":{"L2":{"amp":16}},"volt_max":253,\
             "volt_min":207},"per_floor":{"3":{"for_minutes":{"kw_min":15},"kw":4,"kw_min":0.5,"phases":{"L2":{"kw":2}}}}}
@@ -163,11 +163,9 @@ extension EngineProbe {
             """
         let thresholds = try parse(served)
         #expect(String(decoding: try ThresholdsDocument(thresholds).encoded(), as: UTF8.self) == served)
-        #expect(String(decoding: try JSONDocument.encode(ThresholdsDocument(thresholds)), as: UTF8.self) == stored)
         #expect(try parse(stored) == thresholds)
         let third = thresholds.effective(floor: 3)
         #expect(third.minutes == [.kw: 10, .kwMin: 15] && third.phases == [.l2: [.amp: 16, .kw: 2]])
-        #expect(try JSONDocument.encode(ThresholdsDocument(Thresholds())) == ThresholdsDocument(Thresholds()).encoded())
     }
 
     @Test func badAdditionsAreNamed() {

@@ -8,7 +8,7 @@ import WireTransport
 /// The record that an order stores in its `IdempotencyClaim`: one object with the delivery's id and the order's content.
 private struct OrderRecord: Codable {
     private enum Field: CodingKey {
-        case id, timestampMs
+        case id
     }
 
     let id: String
@@ -25,8 +25,6 @@ private struct OrderRecord: Codable {
         try content.encode(to: encoder)
         var container = encoder.container(keyedBy: Field.self)
         try container.encode(id, forKey: .id)
-        // Release 0.1.0 requires it.
-        try container.encode(DeliveryID.timeMs(of: id) ?? 0, forKey: .timestampMs)
     }
 }
 

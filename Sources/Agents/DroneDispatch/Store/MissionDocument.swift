@@ -73,9 +73,9 @@ package struct MissionDocument: Encodable, Sendable, Hashable {
         airspace = Hex.fixed(itinerary.airspace.fingerprint)
     }
 
-    /// Programs written for release 0.1.0 expect every border, unchanged, of a city that the release could hold.
+    /// A plain city's borders are all listed, unchanged, as docs/fleet/vehicles.md says.
     private static func noFly(in city: City, atM level: Double, along path: [GeoPoint]) -> [[[Double]]] {
-        if city.layer(atM: level) == 0, let borders = city.plainBorders(cornersMax: StoredCity.releasedCornersMax) {
+        if city.layer(atM: level) == 0, let borders = city.plainBorders(cornersMax: StoredCity.plainCornersMax) {
             return borders.map { $0.corners.map { [$0.longitude, $0.latitude] } }
         }
         return city.airspace(atM: level).fences(near: path, withinM: fenceReachM, cornersMax: fenceCornersMax).prefix(

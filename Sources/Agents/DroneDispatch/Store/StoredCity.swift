@@ -3,9 +3,8 @@ package import DroneDispatchRules
 
 /// The city as it is stored under `zones_config`, and in the fleet's history.
 ///
-/// A city that release 0.1.0 can express is stored in that release's form, which has no `version`. Any other city has version 2, and
-/// its areas are in `areas` or `parts`, and in `closures`. Processes of the release ignore those members. For them `no_fly` covers
-/// every area at all times, or is absent so that they refuse the document: they never read a city with fewer restrictions.
+/// A city whose areas are a few plain polygons has them in `no_fly`, and no `version`, because users edit that form. Any other city
+/// has version 2, and its areas are in `areas` or `parts`, and in `closures`. A `no_fly` beside those means nothing.
 package struct StoredCity: Codable, StoredDocument, Hashable {
     /// The keys that hold the JSON of the published areas when it is too large for this document. They never change.
     struct Parts: Codable, Sendable, Hashable {
@@ -15,10 +14,10 @@ package struct StoredCity: Codable, StoredDocument, Hashable {
     }
 
     static let key = "zones_config"
-    /// The format of a city that release 0.1.0 cannot express.
+    /// The format of a city that is not plain.
     package static let formatVersion = 2
-    /// The corners that release 0.1.0 accepts in all no-fly areas together.
-    static let releasedCornersMax = 400
+    /// The corners of a plain city's no-fly areas together.
+    static let plainCornersMax = 400
 
     private var version: Int?
     private var bounds: ZonesConfig.Bounds
@@ -28,7 +27,7 @@ package struct StoredCity: Codable, StoredDocument, Hashable {
     private var areas: [StoredArea]?
     private(set) var parts: Parts?
     private var closures: [StoredArea]?
-    /// See ``AirspaceRules/highestGroundM``. Releases before 0.5.0 ignore it, and so close more.
+    /// See ``AirspaceRules/highestGroundM``.
     var highestGroundM: Double?
 
     private enum CodingKeys: String, CodingKey {
@@ -47,20 +46,13 @@ package struct StoredCity: Codable, StoredDocument, Hashable {
         zones = city.zones.map(ZonesConfig.Area.init)
         chargePoints = city.chargePoints.map(ZonesConfig.Charger.init)
         highestGroundM = city.airspace.rules.highestGroundM
-        let cover = Self.cover(of: city)
-        noFly = cover?.map(ZonesConfig.Area.init)
-        guard cover?.map({ NoFlyArea($0) }) != city.areas else { return }
+        noFly = Self.plainAreas(of: city)?.map(ZonesConfig.Area.init)
+        guard noFly == nil else { return }
         version = Self.formatVersion
         self.parts = parts
         areas = parts == nil ? city.publishedAreas.map(StoredArea.init) : nil
         closures = city.areas.filter(\.isClosure).map(StoredArea.init)
     }
-
-    /// Whether the document has the form of release 0.1.0, so that its processes lose nothing of it.
-    var hasReleasedForm: Bool { version == nil }
-
-    /// Whether processes of release 0.1.0 accept the document.
-    var isReadByRelease: Bool { noFly != nil }
 
     /// The city at a time. Of the stored elevation and that of `rules` the higher one counts, because it closes more.
     /// - Parameter partAreas: the areas that were read from ``parts``.
@@ -87,20 +79,16 @@ package struct StoredCity: Codable, StoredDocument, Hashable {
         return city
     }
 
-    /// Polygons with unique ids that cover all areas; nil if release 0.1.0 would refuse them.
-    private static func cover(of city: City) -> [Zone]? {
-        var (cover, corners, ids) = ([Zone](), 0, Set<String>())
+    /// Nil unless `no_fly` can say everything about the areas.
+    private static func plainAreas(of city: City) -> [Zone]? {
+        var (zones, corners) = ([Zone](), 0)
         for area in city.areas {
-            for outline in area.shapes.lazy.map(\.outline) {
-                corners += outline.corners.count
-                guard corners <= releasedCornersMax,
-                    !city.chargePoints.contains(where: { outline.contains($0.position) })
-                else { return nil }
-                var id = area.id
-                while !ids.insert(id).inserted { id += "-\(cover.count)" }
-                cover.append(Zone(id: id, name: area.name, polygon: outline))
-            }
+            guard let outline = area.shapes.first?.outline else { return nil }
+            corners += outline.corners.count
+            let zone = Zone(id: area.id, name: area.name, polygon: outline)
+            guard corners <= plainCornersMax, NoFlyArea(zone) == area else { return nil }
+            zones.append(zone)
         }
-        return cover
+        return zones
     }
 }

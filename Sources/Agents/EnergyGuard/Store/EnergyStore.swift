@@ -205,7 +205,7 @@ package final class EnergyStore: Sendable {
     package func setThresholds(
         _ thresholds: Thresholds, if condition: Condition = .none
     ) async throws(ClientError) -> WriteAnswer {
-        guard let value = try? JSONDocument.encode(ThresholdsDocument(thresholds)) else {
+        guard let value = try? ThresholdsDocument(thresholds).encoded() else {
             throw .refused(.invalid, "thresholds with a number that is not finite")
         }
         return try await documents.replace(

@@ -61,7 +61,7 @@ struct LearnedBaseline: Equatable, Sendable {
 
 extension LearnedBaseline: Codable {
     enum CodingKeys: String, CodingKey {
-        case partition, offset, meter, consumption
+        case meter, consumption
         /// Each version of the series has its own member. An older detector then starts a new series, instead of refusing the document.
         case series = "power_series_2"
         case releasedSeries = "power_series"
@@ -72,9 +72,6 @@ extension LearnedBaseline: Codable {
 
     func encode(to encoder: any Encoder) throws {
         var container = encoder.container(keyedBy: CodingKeys.self)
-        // Release 0.1.0 requires these two, and does not use them.
-        try container.encode(0, forKey: .partition)
-        try container.encode(0, forKey: .offset)
         try container.encodeIfPresent(baseline.sinceMs, forKey: .sinceMs)
         try container.encodeIfPresent(baseline.throughMs, forKey: .throughMs)
         try container.encode(baseline.zoneName, forKey: .zone)

@@ -5,9 +5,8 @@ package import JSON
 
 /// The building's limits as JSON: `{"default":{"kw","amp","volt_min","volt_max","dkwh",…},"per_floor":{"1":{…}}}`.
 ///
-/// Release 0.1.0 rejects a document in which a floor has more than those five limits, but ignores unknown members at the top. The
-/// stored form therefore keeps everything else under `added`, so that an older detector still applies the five.
-package struct ThresholdsDocument: Equatable, Sendable, Encodable {
+/// It is stored in that form too. Up to 0.8.0 the stored form had everything but those five limits under `added`, which is still read.
+package struct ThresholdsDocument: Equatable, Sendable {
     /// The version of a stored document that has `added`. One without a version is of version 1.
     static let version = 2
 
@@ -15,30 +14,7 @@ package struct ThresholdsDocument: Equatable, Sendable, Encodable {
 
     package init(_ thresholds: Thresholds) { self.thresholds = thresholds }
 
-    private enum CodingKeys: String, CodingKey {
-        case standard = "default"
-        case perFloor = "per_floor"
-        case version, added
-    }
-
-    /// Whether a limit is set that release 0.1.0 does not know.
-    var hasAddedLimits: Bool {
-        ([thresholds.standard] + thresholds.perFloor.values).contains { $0.added != FloorThresholds() }
-    }
-
-    /// Writes the stored form.
-    package func encode(to encoder: any Encoder) throws {
-        let floors = thresholds.perFloor
-        let released = BuildingJSON(thresholds.standard.released, floors.mapValues(\.released))
-        try released.encode(to: encoder)
-        let added = floors.mapValues(\.added).filter { $0.value != FloorThresholds() }
-        guard hasAddedLimits else { return }
-        var container = encoder.container(keyedBy: CodingKeys.self)
-        try container.encode(Self.version, forKey: .version)
-        try container.encode(BuildingJSON(thresholds.standard.added, added), forKey: .added)
-    }
-
-    /// The form of the HTTP API. The numbers of limits that passed validation are finite, so this does not throw for them.
+    /// The numbers of limits that passed validation are finite, so this does not throw for them.
     package func encoded() throws -> [UInt8] {
         try JSONDocument.encode(BuildingJSON(thresholds.standard, thresholds.perFloor))
     }
@@ -62,20 +38,6 @@ package struct ThresholdsDocument: Equatable, Sendable, Encodable {
         }
         // Windows editors begin a file with a byte order mark.
         return try parse(JSONValue(input: Array(data.trimmingPrefix([0xEF, 0xBB, 0xBF]))))
-    }
-}
-
-extension FloorThresholds {
-    /// The limits that release 0.1.0 knows.
-    fileprivate var released: FloorThresholds {
-        FloorThresholds(kw: kw, amp: amp, voltMin: voltMin, voltMax: voltMax, dkwh: dkwh)
-    }
-
-    /// Everything else.
-    fileprivate var added: FloorThresholds {
-        var added = self
-        for limit in Limit.required { added[limit] = nil }
-        return added
     }
 }
 
@@ -120,7 +82,7 @@ private struct FloorJSON: Encodable {
 }
 
 extension ThresholdsDocument {
-    /// The form of the HTTP API, which also accepts the stored form.
+    /// The form of the HTTP API, which also accepts `added`.
     static func schema(_ limits: ReadingLimits, adding otherNames: [Schema.Member] = []) -> Schema {
         func value(_ limit: Limit) -> Schema {
             let range = limit.range(within: limits)
