@@ -17,9 +17,6 @@ import python_api
 import typescript_api
 from programs import Programs, reserved_port
 
-# Refusals of a release that are now accepted. No program that worked with the release can have met them.
-LIFTED_REFUSALS = {("exit codes", "unknown variable: 78")}
-
 
 def schema_entries(schema, document, is_request, path="", visited=()):
     """Yields each field's types and values, and the guarantees that clients rely on.
@@ -115,6 +112,9 @@ def settings(reference):
     for name, section in re.findall(r"^### (\S+)\n(.*?)(?=^##|\Z)", reference, re.DOTALL | re.MULTILINE):
         ways = re.split(r"; (?:no default|default `.*?`)\. ", section.strip().splitlines()[-1])[1]
         found[f"setting {name}"] = set(re.findall(r"`(.+?)`", ways))
+    # The table of the settings for tests gives only each key, from which the flag and the variable follow.
+    for name in re.findall(r"^\| `(\S+)` \|", reference.partition("## Settings for tests")[2], re.MULTILINE):
+        found[f"setting {name}"] = {name, "--" + name.partition(".")[2], "STORMO_" + re.sub("[.-]", "_", name).upper()}
     return found
 
 
@@ -152,7 +152,7 @@ def interface(binary, source_tree):
 def missing_entries(released_lines, present):
     for line in released_lines:
         subject, *entries = line.split("\t")
-        offered = present.get(subject, set()) | {entry for owner, entry in LIFTED_REFUSALS if owner == subject}
+        offered = present.get(subject, set())
         for entry in entries:
             if entry not in offered and not any(
                 subject.startswith(("python ", "typescript ")) and python_api.accepts_calls_of(other, entry) for other in offered
