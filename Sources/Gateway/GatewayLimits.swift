@@ -2,6 +2,8 @@
 package struct GatewayLimits: Sendable, Hashable {
     /// How long a gateway that starts waits for the cluster before it listens, in ms: balancers turn to others as long as nobody does.
     package var startMs: UInt64 = 2_000
+    /// How long requests may go on at a stopping gateway that has lost all nodes, in ms.
+    package var abandonMs: UInt64 = 250
     /// A request's body, in bytes, unless it carries stored values.
     package var bodyBytesMax = 1 << 20
     /// The JSON text of one stored value, in bytes. A read returns 1 MiB of control characters as 6 MiB of escapes and 1.4 MiB of

@@ -89,6 +89,7 @@ package struct GatewayServer: Service {
                     await keepCopiesCurrent()
                 }
                 tasks.addTask { await services.accounts.storeUses(in: services.client) }
+                tasks.addTask { await abandonRequestsWithoutNodes(of: listener) }
                 await listener.waitUntilDrained(graceMs: configuration.shutdownMs)
                 tasks.cancelAll()
             }
@@ -99,6 +100,16 @@ package struct GatewayServer: Service {
                 services.context.feeds.close()
                 listener.stopAccepting()
             }
+        }
+    }
+
+    /// A gateway that stops together with all nodes cannot finish its requests, and its successor may be waiting for its end. The requests
+    /// get a moment to fail with their own errors. Clients treat the rest as after a gateway's death.
+    private func abandonRequestsWithoutNodes(of listener: HTTPListener) async {
+        await listener.waitUntilStopped()
+        services.client.stopWaitingForNodes()
+        while (try? await Task.sleep(for: .milliseconds(services.configuration.limits.abandonMs))) != nil {
+            if await !services.client.hasConnectedNode() { return listener.closeConnections() }
         }
     }
 

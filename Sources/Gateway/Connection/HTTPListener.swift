@@ -49,10 +49,18 @@ struct HTTPListener: Sendable {
 
     func stopAccepting() { socket.close(promise: nil) }
 
+    /// Waits for ``stopAccepting()``.
+    func waitUntilStopped() async { try? await socket.closeFuture.get() }
+
+    /// Closes all connections, including those with a request in flight.
+    func closeConnections() {
+        socket.eventLoop.execute { for channel in Array(connections.channels.values) { channel.close(promise: nil) } }
+    }
+
     /// Waits for ``stopAccepting()``, then lets requests in flight finish for at most `graceMs`. Cancellation does not shorten this.
     func waitUntilDrained(graceMs: UInt64) async {
         let loop = socket.eventLoop
-        try? await socket.closeFuture.get()
+        await waitUntilStopped()
         let open = (try? await loop.submit { Array(connections.channels.values) }.get()) ?? []
         for channel in open { channel.pipeline.fireUserInboundEventTriggered(ChannelShouldQuiesceEvent()) }
         let drained = loop.makePromise(of: Void.self)

@@ -158,10 +158,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
             logger.notice("the connection of \(connection.auditName) is closed: \(reason)")
             connection.close(.local(reason))
         }
-        guard let ring = core.ring, !isStarting,
-            ring.members.count(where: { bulk[$0.id] != nil }) >= ring.members.count / 2,
-            let id = revoked.beginRead(nowMs: nowMs)
-        else { return }
+        guard reachesMajority, !isStarting, let id = revoked.beginRead(nowMs: nowMs) else { return }
         let (time, epoch) = stamp()
         let header = FrameHeader(type: .readRequest, requestID: id, time: time, epoch: epoch)
         let request = ReadRequest(key: CertificateList.revokedKey, consistency: .quorum)
@@ -213,6 +210,11 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
 
     /// Whether clients are still connected.
     var hasClients: Bool { channels.values.contains { $0.purpose == .client } }
+
+    /// Whether this node and its connected peers are a majority of the ring.
+    var reachesMajority: Bool {
+        core.ring.map { $0.members.count(where: { bulk[$0.id] != nil }) >= $0.members.count / 2 } ?? false
+    }
 
     /// Whether requests are being worked on.
     var isBusy: Bool { core.isBusy || core.leadsWithOthers }

@@ -168,10 +168,12 @@ package final class StormoNode: ServiceLifecycle.Service {
         let start = SystemClock.monotonicMs
         let until = start + configuration.drainTimeoutMs
         while SystemClock.monotonicMs < until {
-            let (isBusy, hasClients) =
-                (try? await eventLoop.submit { (driver.isBusy, driver.hasClients) }.get()) ?? (false, false)
-            let patientUntil = start + configuration.clientsLeaveMs
-            guard isBusy || hasClients && SystemClock.monotonicMs < patientUntil else { return }
+            let isEarly = SystemClock.monotonicMs < start + configuration.clientsLeaveMs
+            // When all nodes stop together, the last ones can neither finish requests nor hand partitions over.
+            let waits = try? await eventLoop.submit {
+                isEarly ? driver.isBusy || driver.hasClients : driver.isBusy && driver.reachesMajority
+            }.get()
+            guard waits == true else { return }
             try? await Task.sleep(for: .milliseconds(10))
         }
     }

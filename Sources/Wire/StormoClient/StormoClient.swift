@@ -50,6 +50,16 @@ public final class StormoClient: Sendable {
     /// all requests of the client wait meanwhile.
     public var taskExecutor: any TaskExecutor { router.executor }
 
+    /// From now on, an operation times out at once while no node is connected. For a process that is about to end.
+    package func stopWaitingForNodes() {
+        eventLoop.execute { [engine = router.engine] in engine.stopWaitingForNodes() }
+    }
+
+    /// Whether a node that is not shutting down is connected, even a silent one.
+    package func hasConnectedNode() async -> Bool {
+        (try? await eventLoop.submit { [engine = router.engine] in !engine.open.isEmpty }.get()) ?? false
+    }
+
     /// The event loop of ``taskExecutor``.
     package var eventLoop: any EventLoop { router.executor.loop }
 

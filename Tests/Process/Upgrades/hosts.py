@@ -17,10 +17,13 @@ import stormo
 HERE = Path(__file__).resolve().parent
 
 
-def restart(processes: list[kit.Process], program: str) -> None:
-    """Sends SIGTERM to all at once, and starts each with `program` as soon as it has ended, as a service manager does."""
+def restart(processes: list[kit.Process], program: str, waits_for_all: bool = False) -> None:
+    """Sends SIGTERM to all at once, and starts each with `program` as soon as it has ended, or once all have."""
     for process in processes:
         process.child.terminate()
+    if waits_for_all:
+        for process in processes:
+            process.child.wait(kit.PATIENCE_SECONDS)
     with concurrent.futures.ThreadPoolExecutor(len(processes)) as pool:
         exits = {pool.submit(process.child.wait, kit.PATIENCE_SECONDS): process for process in processes}
         # A child ends with the thread that has started it, so the pool only waits.
@@ -68,8 +71,8 @@ class Hosts:
 
         kit.eventually(lambda: all(map(is_ready, self.urls)) and launcher.is_healthy(program, "--seeds", self.seeds, env=kit.ENVIRONMENT))
 
-    def upgrade(self) -> None:
-        restart([*self.gateways, *self.nodes], kit.BINARY)
+    def upgrade(self, waits_for_all: bool = False) -> None:
+        restart([*self.gateways, *self.nodes], kit.BINARY, waits_for_all)
         self.wait_until_healthy()
 
     def client(self, **options: Any) -> stormo.Client:
@@ -87,14 +90,13 @@ class Hosts:
         return json.loads(subprocess.run(command, env=kit.ENVIRONMENT, capture_output=True, check=False).stdout or "{}")
 
     @contextlib.contextmanager
-    def calls(self, root: Path, seconds_max: float) -> Iterator[None]:
+    def calls(self, root: Path, python_seconds_max: float, deno_seconds_max: float) -> Iterator[None]:
         """Runs calls.py and calls.mjs with the packages in `root` during the block, and requires that both succeed."""
-        arguments = [seconds_max, *self.urls]
         deno = ["deno", "run", "--no-config", "--allow-all", HERE / "calls.mjs", root / "clients/typescript/src/index.ts"]
         variables = {"TOKEN": kit.TOKEN, "PYTHONPATH": str(root / "clients/python/src"), "DENO_DIR": str(self.folder / "deno")}
         programs = [
-            self.start("python", sys.executable, HERE / "calls.py", "python", *arguments, **variables),
-            self.start("typescript", *deno, "typescript", *arguments, **variables),
+            self.start("python", sys.executable, HERE / "calls.py", "python", python_seconds_max, *self.urls, **variables),
+            self.start("typescript", *deno, "typescript", deno_seconds_max, *self.urls, **variables),
         ]
         kit.eventually(lambda: all("running" in program.lines() or program.exit_code for program in programs))
         yield

@@ -2,6 +2,7 @@
 
 import json
 import sys
+import time
 from collections.abc import Iterator
 from typing import Any
 
@@ -94,3 +95,32 @@ def test_a_worker_of_the_swift_client_shares_a_queue_with_a_gateway(hosts: Hosts
     assert letter.value == "failing" and not client.ack(queue, [letter])
     counts = client.describe_queue(queue)
     assert [counts[state] for state in ("ready", "in_flight", "delayed", "dead_open")] == [0] * 4
+
+
+def test_commands_read_the_fleets_documents(hosts: Hosts, earlier: str) -> None:
+    hosts.run(kit.BINARY, "fleet", "close", "Fire", "--center", "41.885,12.5", "--radius", "300", "--for", "2h")
+    for view in ("closures", "city"):
+        assert hosts.run(earlier, "fleet", view, "-o", "json") == hosts.run(kit.BINARY, "fleet", view, "-o", "json")
+    assert "Fire" in hosts.run(earlier, "fleet", "closures")
+    order = ["deliveries", "create", "41.9028,12.4964", "41.8902,12.4922", "--idempotency-key", "once"]
+    assert hosts.run(kit.BINARY, *order) == hosts.run(earlier, *order)
+
+
+def test_a_detector_reads_the_limits_and_the_baseline(hosts: Hosts, earlier: str) -> None:
+    """Only the stored limit of the minimum power can raise the alert."""
+    limits = {"kw": 100, "amp": 400, "volt_min": 207, "volt_max": 253, "dkwh": 100, "kw_min": 3}
+    assert curl(hosts, "PUT", "/admin/thresholds", {"default": limits})[0] == 200
+    agents = [hosts.start(agent, kit.BINARY, "agent", agent) for agent in ("ingestor", "detector")]
+    hosts.run(kit.BINARY, "energy", "backfill", "--floors", "1", "--days", "14")
+    kit.eventually(lambda: curl(hosts, "GET", "/floors/1/baseline")[0] == 200)
+    agents[1].child.terminate()
+    agents[1].child.wait(kit.PATIENCE_SECONDS)
+    detector = hosts.start("earlier-detector", earlier, "agent", "detector")
+
+    def is_alerted() -> bool:
+        for floor, power in ((1, 5), (2, 1)):
+            assert curl(hosts, "POST", "/readings", {"floor": floor, "kw": power, "timestamp": time.time_ns() // 10**6})[0] < 300
+        return any(item["piano"] == 2 and "kw_under" in json.dumps(item) for item in curl(hosts, "GET", "/notifications")[1]["items"])
+
+    kit.eventually(is_alerted)
+    assert "cannot be read" not in detector.log.read_text()

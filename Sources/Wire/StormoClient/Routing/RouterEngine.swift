@@ -34,6 +34,7 @@ final class RouterEngine: @unchecked Sendable {
     private var book: AddressBook
     private var waiting: [Operation] = []
     private var readyWaiters = ReadyWaiters()
+    private var waitsForNodes = true
     private var unflushed: [Connection] = []
     private var sweep: Scheduled<Void>?
     private var refreshTimer: RepeatedTask?
@@ -118,6 +119,9 @@ final class RouterEngine: @unchecked Sendable {
         readyWaiters.resume(returning: .closed)
         refresher.reset()
     }
+
+    /// See `StormoClient.stopWaitingForNodes`.
+    func stopWaitingForNodes() { waitsForNodes = false }
 
     /// Resumes with nil when there are a ring and a node, with an error at the deadline.
     func whenReady(timeoutMs: UInt64, _ continuation: CheckedContinuation<ClientError?, Never>) {
@@ -434,7 +438,7 @@ final class RouterEngine: @unchecked Sendable {
             if hasWrites || link.isPresumedGone { examineSilence(of: link, now) }
         }
         for operation in takeWaiting() where !operation.isDone {
-            if now >= operation.deadline {
+            if now >= operation.deadline || !waitsForNodes && open.isEmpty {
                 counters.count(.timeouts)
                 operation.complete(.failure(operation.lastError ?? .unreachable(report)))
             } else if now >= operation.retryAt {
