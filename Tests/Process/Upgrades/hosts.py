@@ -71,8 +71,16 @@ class Hosts:
 
         kit.eventually(lambda: all(map(is_ready, self.urls)) and launcher.is_healthy(program, "--seeds", self.seeds, env=kit.ENVIRONMENT))
 
-    def upgrade(self, waits_for_all: bool = False) -> None:
-        restart([*self.gateways, *self.nodes], kit.BINARY, waits_for_all)
+    def upgrade(self) -> None:
+        """Restarts everything with the present program, in the manual's order."""
+        for gateway in self.gateways:
+            gateway.child.terminate()
+        for gateway in self.gateways:
+            assert gateway.child.wait(kit.PATIENCE_SECONDS) == 0, gateway.log.read_text()
+        restart(self.nodes, kit.BINARY)
+        for gateway in self.gateways:
+            gateway.command[0] = kit.BINARY
+            gateway.start()
         self.wait_until_healthy()
 
     def client(self, **options: Any) -> stormo.Client:
@@ -90,10 +98,10 @@ class Hosts:
         return json.loads(subprocess.run(command, env=kit.ENVIRONMENT, capture_output=True, check=False).stdout or "{}")
 
     @contextlib.contextmanager
-    def calls(self, root: Path, python_seconds_max: float, deno_seconds_max: float) -> Iterator[None]:
-        """Runs calls.py and calls.mjs with the packages in `root` during the block, and requires that both succeed."""
-        deno = ["deno", "run", "--no-config", "--allow-all", HERE / "calls.mjs", root / "clients/typescript/src/index.ts"]
-        variables = {"TOKEN": kit.TOKEN, "PYTHONPATH": str(root / "clients/python/src"), "DENO_DIR": str(self.folder / "deno")}
+    def calls(self, python_seconds_max: float, deno_seconds_max: float) -> Iterator[None]:
+        """Runs calls.py and calls.mjs during the block, and requires that both succeed."""
+        deno = ["deno", "run", "--no-config", "--allow-all", HERE / "calls.mjs", kit.PROJECT / "clients/typescript/src/index.ts"]
+        variables = {"TOKEN": kit.TOKEN, "DENO_DIR": str(self.folder / "deno")}
         programs = [
             self.start("python", sys.executable, HERE / "calls.py", "python", python_seconds_max, *self.urls, **variables),
             self.start("typescript", *deno, "typescript", deno_seconds_max, *self.urls, **variables),

@@ -2,8 +2,8 @@
 
 import json
 import sys
-import time
 from collections.abc import Iterator
+from datetime import UTC, datetime
 from typing import Any
 
 import kit
@@ -119,7 +119,8 @@ def test_a_detector_reads_the_limits_and_the_baseline(hosts: Hosts, earlier: str
 
     def is_alerted() -> bool:
         for floor, power in ((1, 5), (2, 1)):
-            assert curl(hosts, "POST", "/readings", {"floor": floor, "kw": power, "timestamp": time.time_ns() // 10**6})[0] < 300
+            status, body = curl(hosts, "POST", "/readings", {"floor": floor, "kw": power, "timestamp": datetime.now(UTC).isoformat()})
+            assert status < 300, body
         return any(item["piano"] == 2 and "kw_under" in json.dumps(item) for item in curl(hosts, "GET", "/notifications")[1]["items"])
 
     kit.eventually(is_alerted)

@@ -39,8 +39,9 @@ class Ledger:
             for writer in writers:
                 writer.result()
 
-    def wait_for_progress(self) -> None:
-        lists = (self._keys, self._records, self._increments)
+    def wait_for_progress(self, is_split: bool = False) -> None:
+        """In a split cluster, only some keys are sure to have their majority on one side."""
+        lists = (self._keys,) if is_split else (self._keys, self._records, self._increments)
         before = [*map(len, lists)]
         kit.eventually(lambda: all(len(confirmed) >= count + 3 for confirmed, count in zip(lists, before, strict=True)))
 
@@ -73,17 +74,19 @@ class Ledger:
 
 
 def require_advice(hosts: Hosts, older: list[str]) -> None:
-    """`status` names the older nodes and the remedy, and advises nothing that gives up their data."""
+    """`status` names the nodes of both sides and the remedy, and advises nothing that gives up their data."""
+
+    names = [f"n{number}" for number in range(1, len(hosts.nodes) + 1)]
 
     def problems_once_all_are_named() -> list[dict[str, str]]:
         problems = hosts.status().get("problems", [])
         text = " ".join(problem["text"] for problem in problems if problem["kind"] == "wrong_version")
-        return problems if all(re.search(rf"\b{name}\b", text) for name in older) else []
+        return problems if all(re.search(rf"\b{name}\b", text) for name in names) else []
 
     problems = kit.eventually(problems_once_all_are_named)
     print(f"with {', '.join(older)} left:", *(f"  {problem['kind']}: {problem['text']} -> {problem.get('fix')}" for problem in problems), sep="\n")
-    assert all("upgrade" in problem["fix"].lower() for problem in problems if problem["kind"] == "wrong_version")
-    assert not re.search(r"ring (replace|remove)|unclean|node_dead|\bdead\b", str(problems))
+    assert all(f"upgrade {', '.join(older)}," in problem["fix"] for problem in problems if problem["kind"] == "wrong_version")
+    assert not re.search(r"ring (replace|remove)|unclean|salvage|\bdead\b", str(problems))
 
 
 def test_five_nodes_that_are_upgraded_one_at_a_time_lose_nothing(start_hosts: Callable[..., Hosts], other_protocol: str) -> None:
@@ -95,7 +98,7 @@ def test_five_nodes_that_are_upgraded_one_at_a_time_lose_nothing(start_hosts: Ca
         for index, node in enumerate(hosts.nodes[:-1]):
             restart([node, hosts.gateways[0]] if index == 0 else [node], kit.BINARY)
             require_advice(hosts, [f"n{number}" for number in range(index + 2, 6)])
-            ledger.wait_for_progress()
+            ledger.wait_for_progress(is_split=True)
         assert [process.exit_code for process in (*hosts.nodes[:-1], hosts.gateways[0])] == [None] * 5
         # The older side may have given up by now.
         for process in (hosts.nodes[-1], hosts.gateways[-1]):
@@ -152,7 +155,7 @@ def test_the_earlier_program_saves_no_backup_of_an_upgraded_cluster(start_hosts:
     kit.eventually(lambda: "fail" in service.log.read_text() or [*backups.glob("*/manifest")])
     print(service.log.read_text())
     assert not [*backups.glob("*/manifest")]
-    assert "upgrade" in service.log.read_text().lower()
+    assert "of another release" in service.log.read_text()
     service.kill()
     hosts.run(kit.BINARY, "backup", "save", backups)
     assert len([*backups.glob("*/manifest")]) == 1

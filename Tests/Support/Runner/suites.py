@@ -31,7 +31,7 @@ TIERS = {
 # A restart of everything must pause calls for at most five seconds.
 ALONE = (
     "Outages/", "Views/", "Sites/", "Upgrade/sites", "Upgrade/views", "Streams/watches", "RetrySweep/whole", "PackageTests", "DashboardTests",
-    "Restart", "Upgrade/programs", "Upgrade/installer", "Upgrade/soak",
+    "Restart", "Upgrade/installer", "Upgrade/soak",
 )
 
 
@@ -88,7 +88,6 @@ def script_suites(program, earlier_program):
     both = "test_browser or test_examples or test_scenarios or test_workers"
     separate = "test_worker_model or test_sharing or test_named_ids or test_interruptions or test_sweep"
     proxies = "test_proxies or test_live_page"
-    restart = "test_calls_outlast_a_restart_of_everything"
     # Each worker meets one kind of queue.
     sample = "[sync-owning] or [asyncio-ordered] or [node-owning_ordered] or [command-shared]"
     return [
@@ -139,8 +138,8 @@ def script_suites(program, earlier_program):
         soak("Soak/recoveries", "--seconds", "40", "--faults", "boot-behind", "unclean-election"),
         soak("Soak/zones", "--shape", "zones", "--seconds", "160"),
         soak("Soak/month", "--month"),
-        isolated("Restart", "Upgrades", "-k", restart),
-        isolated("Upgrade/programs", "Upgrades", "-s", "-k", f"not {restart}", obstacle=upgrade_obstacle, STORMO_EARLIER_BINARY=earlier_program),
+        isolated("Restart", "Upgrades", "-s", "test_restart.py"),
+        isolated("Upgrade/programs", "Upgrades", "-s", "--ignore=test_restart.py", obstacle=upgrade_obstacle, STORMO_EARLIER_BINARY=earlier_program),
         drill("Upgrade/installer", "upgrade.sh", obstacle=upgrade_obstacle, EARLIER_BINARY=earlier_program),
         soak("Upgrade/soak", "--upgrade-from", earlier_program, obstacle=upgrade_obstacle),
         soak("Upgrade/rolling", "--upgrade-from", program),
