@@ -53,8 +53,7 @@ find "$root" -type d -exec chmod 755 {} +
 mkdir "$root/DEBIAN"
 size=$(du -sk "$root" | cut -f1)
 glibc=$(objdump -T "$stormo" | grep -o 'GLIBC_[0-9.]*' | sort -uV | tail -n 1 | cut -d_ -f2)
-# The upgrade's tests also pack a release that speaks version 1, which has no such command.
-protocol=$("$stormo" protocol-version 2> /dev/null) || { [ $? = 64 ] && protocol=1; }
+protocol=$("$stormo" protocol-version)
 cat > "$root/DEBIAN/control" << END
 Package: stormo
 Version: $version

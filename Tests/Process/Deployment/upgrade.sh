@@ -27,12 +27,19 @@ installEarlier() { # FIRST-HOST WORDS…
   usePackage present
 }
 
+# The earlier program has no build folder to make a package from, so it takes the present one's place in a copy of its package.
 makePackages() {
   createHosts 6
-  mkdir present released && mv stormo_*.deb present
-  "$project/deploy/deb/build.sh" "$EARLIER_BINARY" 0.1.0 earlier
+  mkdir present earlier released && mv stormo_*.deb present
+  old=$("$EARLIER_BINARY" protocol-version 2> /dev/null) || old=1
+  new=$("$present" protocol-version)
+  dpkg-deb --raw-extract present/*.deb copy
+  strip --strip-debug -o copy/usr/bin/stormo "$EARLIER_BINARY"
+  "$present" package-pages >> copy/usr/bin/stormo
+  # The packages of version 1 do not name it.
+  sed -i "s/^Version:.*/Version: 0.1.0/; s/^Stormo-Protocol:.*/Stormo-Protocol: $old/; /^Stormo-Protocol: 1\$/d" copy/DEBIAN/control
+  dpkg-deb --root-owner-group --build -Znone copy earlier/stormo_0.1.0.deb > /dev/null
   tar -xf "$project"/Tests/Process/Released/*/clients.tar.xz -C released
-  old=$(dpkg-deb --field earlier/*.deb Stormo-Protocol) new=$("$present" protocol-version)
 }
 
 startCalls() { # NAME ROOT

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 
-const PAUSE_MS = 20;
+const PAUSE_MS = 50;
 const [source, name, secondsMax, ...urls] = Deno.args;
 const { Client } = await import(source);
 const client = new Client(urls, { token: Deno.env.get("TOKEN") });

@@ -16,7 +16,7 @@ from collections.abc import Callable
 
 import stormo
 
-PAUSE_SECONDS = 0.02
+PAUSE_SECONDS = 0.05
 
 
 def require(found: object, expected: object) -> None:
