@@ -93,6 +93,9 @@ final class RequestHeaders: Sendable {
         isLocal = Forwarding.isLocal(fields)
     }
 
+    /// Whether the client promises that no other attempt with its `Idempotency-Key` is on its way, and that none follows a response.
+    var isSoleAttempt: Bool { fields.value(of: .idempotencyScope) == "retries" }
+
     private static func check(encoding: String, isHTTP10: Bool) throws(Problem) {
         guard !isHTTP10 else { throw .notHTTP("HTTP/1.0 has no Transfer-Encoding") }
         guard encoding.lowercased() == "chunked" else {

@@ -202,15 +202,12 @@ extension Route {
             operation.parameters.first { $0.place == .path && $0.name == name }
                 ?? .path(name, .text(1...255))
         }
-        let (caller, answer) =
-            idempotencyKey == .isHandled
-            ? ("by any user", "the current state of what it created") : ("by the same user", "the first response")
         let key = Operation.Parameter.header(
             "Idempotency-Key", .text(1...255),
-            "An identical request sent \(caller) within 24 hours returns \(answer), with `Idempotency-Replayed`."
+            "An identical request sent by the same user within 24 hours returns the first response, with `Idempotency-Replayed`."
         )
-        return inPath + operation.parameters.filter { $0.place != .path }
-            + (idempotencyKey == .ignored ? [] : [key])
+        let others = operation.parameters.filter { $0.place != .path }
+        return inPath + others + (idempotencyKey == .ignored || others.contains { $0.name == key.name } ? [] : [key])
     }
 
     /// Its answers and the problems that it can have because of what it is, by status.

@@ -104,14 +104,12 @@ package struct Operation: Sendable {
         case keepsAnswer
         /// The same, and the handler runs again after an attempt with an unknown outcome. It must not repeat what that has done.
         case isRepeatable
-        /// Like `isRepeatable`, for a deletion or a setting. With an `Idempotency-Scope` it also runs while the disks are full.
+        /// Like `isRepeatable`, for a deletion or a setting. A sole attempt also runs while the disks are full.
         case setsState
         /// Like `isRepeatable`, and it runs while the disks are full.
         case takesLock
-        /// The handler knows what it has made for a key.
-        case isHandled
-        /// The handler passes the key on, and a node stores the outcome together with the effects.
-        case isKeptByNode
+        /// The gateway claims nothing, because the handler's transaction stores the key together with the effects.
+        case isKeptInCommit
     }
 
     /// Its name in generated clients; no other has it.

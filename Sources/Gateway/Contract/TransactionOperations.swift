@@ -86,7 +86,7 @@ extension Operation {
         ],
         body: .transaction.example(
             #"{"checks":[{"key":"order/17","absent":true}],"writes":[{"key":"order/17","value":"lamp"},{"key":"orders","increment":1}]}"#
-        ), idempotencyKey: .isKeptByNode,
+        ), idempotencyKey: .isKeptInCommit,
         answers: [
             .json(.transactionResult, "it has committed"),
             .json(

@@ -66,6 +66,15 @@ package struct Call: Sendable {
     /// Whether an earlier attempt at this request may have acted.
     package var isResumed: Bool { resumption != nil }
 
+    /// Whether no other attempt at this request is on its way, and none follows its response. The gateway may then respond first.
+    var isSoleAttempt: Bool {
+        switch attempt {
+        case nil: head.headers.isSoleAttempt
+        case .first?: true
+        case .retry?, .recall?: false
+        }
+    }
+
     /// Runs a wait that the client has asked for. Up to `atMostMs` of its time do not make the request slow.
     func waiting<Value>(atMostMs: Int, _ body: () async throws -> Value) async rethrows -> Value {
         let startNs = SystemClock.monotonicNs

@@ -1,5 +1,6 @@
 import Claims
 import HTTPTypes
+import JSON
 package import StormoClient
 import Synchronization
 package import Wire
@@ -10,6 +11,9 @@ final class ClaimedAttempt: Sendable {
     private static let headers: [HTTPField.Name] = [.contentType, .location, .eTag]
     /// A larger refusal is stored without its further members, such as the present value of a key.
     private static let refusalBytesMax = 2 << 10
+    /// Bound the stored refusal of a request with many invalid fields.
+    private static let fieldErrorsMax = 16
+    private static let textScalarsMax = 1_024
 
     private let claim: Mutex<HeldClaim>
     private let register: Key
@@ -36,9 +40,8 @@ final class ClaimedAttempt: Sendable {
         let use = permit.end()
         if case .success(let response) = result, response.stream != nil { return response }
         let outcome = use.wasDenied ? .unknown : Self.outcome(of: result, instance: call.record.instance)
-        let now = client.claimTime
         let (change, report) = claim.withLock {
-            $0.close(after: outcome, hasApplied: use.hasApplied, settledMs: use.settledMs, at: now)
+            $0.close(after: outcome, hasApplied: use.hasApplied, settledMs: use.settledMs)
         }
         if report == .outcomeAtOnce, case .store(let answered) = change, case let record = answered.bytes,
             deferred?.add(bytes: record.count, { _ = try? await self.write(record) }) == true
@@ -54,7 +57,7 @@ final class ClaimedAttempt: Sendable {
     }
 
     private func renew() async -> Result<UInt64, ClientError> {
-        let now = client.claimTime
+        let now = client.hybridTime
         let renewed = claim.withLock { $0.renewal(at: now) }
         do throws(ClientError) {
             let version = try await write(renewed.bytes)
@@ -97,11 +100,19 @@ final class ClaimedAttempt: Sendable {
         case .unknown: return .unknown
         case .moment: return .unavailable
         case .attempt, .request:
-            if problem.body(instance: instance).count > refusalBytesMax { problem.members = nil }
+            if problem.body(instance: instance).count > refusalBytesMax {
+                problem.members = nil
+                problem.errors = problem.errors.prefix(fieldErrorsMax).map {
+                    FieldError(field: shortened($0.field), detail: shortened($0.detail))
+                }
+                problem.detail = shortened(problem.detail)
+            }
             return .refused(
                 stored(problem.response(instance: instance)), coversEarlierAttempts: problem.reach == .request)
         }
     }
+
+    private static func shortened(_ text: String) -> String { String(text.unicodeScalars.prefix(textScalarsMax)) }
 
     private static func stored(_ response: Response) -> StoredResponse {
         let fields = response.headers

@@ -15,7 +15,7 @@ extension HTTPField.Name {
     package static let idempotencyKey = known("Idempotency-Key")
     /// Marks an answer that was given before.
     package static let idempotencyReplayed = known("Idempotency-Replayed")
-    /// See ``ClaimScope``.
+    /// See ``RequestHeaders/isSoleAttempt``.
     static let idempotencyScope = known("Idempotency-Scope")
     /// See ``SlowKeyRule``.
     static let prefer = known("Prefer")

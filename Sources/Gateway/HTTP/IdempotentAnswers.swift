@@ -1,8 +1,8 @@
 import Claims
 import HTTPTypes
+import JSON
 import StormoClient
 import Wire
-import WireTransport
 
 /// Runs a request with an `Idempotency-Key` once, and gives its repetitions at any gateway the first response (IETF draft "The
 /// Idempotency-Key HTTP Header Field"). `ClaimAcquisition` and `HeldClaim` decide; this type makes their requests to the cluster.
@@ -11,28 +11,23 @@ struct IdempotentAnswers: Sendable {
 
     let client: StormoClient
     let kind: Operation.IdempotencyKey
-    let scope: ClaimScope
+    let isSoleAttempt: Bool
     /// Nil if every response must be stored before the client gets it.
     var deferred: DeferredAnswers?
 
     /// Runs `handler`, or returns the response of an earlier attempt.
     func answer(_ call: Call, key: String, _ handler: Handler) async throws -> Response {
-        let register = try Self.register(of: key, call)
-        // With another scope the client asks for no later state, and needs its refusals stored.
-        if kind == .isHandled, scope == .caller {
-            try await reserve(register, for: call)
-            return try await handler(call)
-        }
+        let register = Self.register(of: key, call)
         let request = Self.request(of: call) + call.body
         // A write without a bound can be sent for as long as the claim itself may take.
         let lengthMs = client.nodeTiming.writeLifetimeMs + client.configuration.operationTimeoutMs
         var acquisition = ClaimAcquisition(
             ClaimTerms(
-                request: XXH64.hash(request), random: (.random(in: 0 ... .max), .random(in: 0 ... .max)), scope: scope,
-                isResumable: kind != .keepsAnswer, lengthMs: lengthMs))
+                request: XXH64.hash(request), random: (.random(in: 0 ... .max), .random(in: 0 ... .max)),
+                isSoleAttempt: isSoleAttempt, isResumable: kind != .keepsAnswer, lengthMs: lengthMs))
         var input = ClaimAcquisition.Input.found(nil)
         while true {
-            switch acquisition.handle(input, at: client.claimTime) {
+            switch acquisition.handle(input, at: client.hybridTime) {
             case .store(let claim, let condition):
                 do { input = try await store(claim, in: register, if: condition) } catch {
                     guard runsUnclaimed(after: error), try await client.get(register) == nil else { throw error }
@@ -73,23 +68,14 @@ struct IdempotentAnswers: Sendable {
     private func runsUnclaimed(after error: ClientError) -> Bool {
         switch (kind, error) {
         case (.takesLock, .refused(.readOnly, _)): true
-        case (.setsState, .refused(.readOnly, _)), (.setsState, .overloaded): scope != .caller
+        case (.setsState, .refused(.readOnly, _)), (.setsState, .overloaded): isSoleAttempt
         default: false
         }
     }
 
-    /// Keeps other requests from using the key of a handler that recognizes repetitions itself.
-    private func reserve(_ register: Key, for call: Call) async throws {
-        let claim = StoredClaim(
-            request: Hex.fixed(XXH64.hash(Self.request(of: call))), holder: "", untilMs: 0, number: 1)
-        guard case .found(let found) = try await store(claim.bytes, in: register, if: .absent) else { return }
-        guard found.flatMap({ StoredClaim($0.bytes) })?.request == claim.request else { throw Problem.keyReused }
-    }
-
     /// Two users may choose the same key.
-    private static func register(of key: String, _ call: Call) throws(Problem) -> Key {
-        try check(key)
-        return Key.system("idempotent/\(scope(of: call.identity))/\(key)")
+    private static func register(of key: String, _ call: Call) -> Key {
+        Key.system("idempotent/\(scope(of: call.identity))/\(key)")
     }
 
     /// Keeps one user's idempotency keys apart from those of others.
@@ -117,10 +103,6 @@ struct IdempotentAnswers: Sendable {
     }
 }
 
-extension StormoClient {
-    var claimTime: ClaimTime { ClaimTime(cluster: hybridTime, wallMs: SystemClock.wallMs) }
-}
-
 extension VersionedValue {
     var content: (bytes: [UInt8], version: Ballot) { (value, version) }
 }
@@ -131,11 +113,27 @@ extension Response {
         for header in stored.headers {
             if let name = HTTPField.Name(header.name) { fields[name] = header.value }
         }
-        self.init(status: .init(code: stored.status), headers: fields, body: stored.body)
+        let body = stored.status < 400 ? stored.body : Self.markedAsStored(refusal: stored.body)
+        self.init(status: .init(code: stored.status), headers: fields, body: body)
+    }
+
+    private static func markedAsStored(refusal body: [UInt8]) -> [UInt8] {
+        guard case .object(let problem)? = try? JSONValue(parsing: body), let member = problem.member("detail"),
+            case .string(let detail) = member.value
+        else { return body }
+        var writer = JSONWriter()
+        writer.string(detail + Problem.storedRefusalNote)
+        var marked = body
+        marked.replaceSubrange(member.range, with: writer.bytes)
+        return marked
     }
 }
 
 extension Problem {
+    /// Ends the detail of a refusal that is repeated, whose cause may have gone since.
+    static let storedRefusalNote =
+        "; this is the stored refusal of an earlier request with this Idempotency-Key: send a new key to try again"
+
     /// An `Idempotency-Key` belongs to one request.
     static let keyReused = Problem(
         .unprocessableContent, "idempotency_key_reused", "The idempotency key was used for another request",

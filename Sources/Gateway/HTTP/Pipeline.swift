@@ -1,4 +1,3 @@
-import Claims
 import HTTPTypes
 import Logging
 import StormoClient
@@ -229,7 +228,6 @@ final class Pipeline: Sendable {
         if call.identity.grants != nil { try route.resources?.authorizeBody(of: call) }
         call.attempt = try WriteAttempt(call, route, client: client)
         var key = call.head.headers.idempotencyKey
-        var scope = ClaimScope(header: call.header(.idempotencyScope))
         switch call.attempt {
         case .first(let id)? where client.hybridTime <= id.window.start:
             // The id's time came from a gateway whose clock is ahead.
@@ -238,15 +236,15 @@ final class Pipeline: Sendable {
                     after: id.window.start.milliseconds, waitMsMax: client.nodeTiming.clockDriftMaxMs)
                 return try await route.handler(call).response()
             }
-        case .retry(let id)?:
-            key = id.text
-            // A refusal must be stored before it is sent, or an earlier retry that is frozen could still act.
-            if id.isNamed { scope = .retried }
+        case .retry(let id)?: key = id.text
         default: break
         }
-        guard let key, ![.ignored, .isKeptByNode].contains(route.idempotencyKey) else { return try route.handler(call) }
+        guard let key, route.idempotencyKey != .ignored else { return try route.handler(call) }
+        try IdempotentAnswers.check(key)
+        guard route.idempotencyKey != .isKeptInCommit else { return try route.handler(call) }
         let answers = IdempotentAnswers(
-            client: client, kind: route.idempotencyKey, scope: scope, deferred: draining.isSet ? nil : deferredAnswers)
+            client: client, kind: route.idempotencyKey, isSoleAttempt: call.isSoleAttempt,
+            deferred: draining.isSet ? nil : deferredAnswers)
         return .task { [call] in
             if let response = await Self.rememberedResponse(to: call, by: route) { return response }
             return try await answers.answer(call, key: key) { try await route.handler($0).response() }
@@ -274,9 +272,7 @@ final class Pipeline: Sendable {
         count(problem)
         var response = problem.response(instance: record.instance)
         // The client generates another idempotency key for its next attempt, and that key's replicas may have a majority.
-        if problem.code == "no_quorum", ClaimScope(header: headers.fields.value(of: .idempotencyScope)) == .retries,
-            client.mayLoseKeysInPart
-        {
+        if problem.code == "no_quorum", headers.isSoleAttempt, client.mayLoseKeysInPart {
             response.headers[.retryAfter] = "0"
         }
         return response

@@ -1,3 +1,4 @@
+import Claims
 package import HTTPTypes
 package import JSON
 
@@ -38,7 +39,7 @@ package struct Problem: Error, Sendable, CustomStringConvertible {
     var reach: Reach {
         if let statedReach { return statedReach }
         switch status.code {
-        case 400, 413, 422: return .request
+        case let code where StoredResponse.invalidRequestStatuses.contains(code): return .request
         case 429, 503: return .moment
         default: return status.kind == .clientError ? .attempt : .unknown
         }

@@ -1,4 +1,3 @@
-import Claims
 import HTTPTypes
 import JSON
 import StormoClient
@@ -70,10 +69,8 @@ struct LockRoutes {
             held.statedReach = .request
             throw held
         case .acquired(let lock, let waitedMs):
-            // The packages send a write id or this scope, and state the length in every renewal.
-            let mayDefer =
-                (isFirst || ClaimScope(header: call.header(.idempotencyScope)) == .retries)
-                && !services.context.isDraining
+            // The packages make sole attempts, and state the length in every renewal.
+            let mayDefer = call.isSoleAttempt && !services.context.isDraining
             if !(mayDefer && terms.recordLater(ttlMs, of: name, token: lock.token)) {
                 // The client holds the lock even if this fails, and the response to a renewal states the length that it got.
                 try? await terms.record(ttlMs, of: name, token: lock.token, replacing: nil)

@@ -20,7 +20,6 @@ struct TransactionRoutes {
         try await requireStored("reads", transaction.reads)
         try await requireStored("writes", transaction.writes.map(\.key))
         let key = call.head.headers.idempotencyKey
-        if let key { try IdempotentAnswers.check(key) }
         // A short request can read megabytes.
         let memory = transaction.reads.isEmpty ? nil : try await services.context.memory.reservePage(for: call)
         defer { memory?.release() }
@@ -31,6 +30,7 @@ struct TransactionRoutes {
         guard result.isCommitted else {
             var refusal = TransactionDocument.refusal(result, of: transaction)
             refusal.headers = headers
+            if result.isReplayed { refusal.detail += Problem.storedRefusalNote }
             throw refusal
         }
         services.context.keyWaits.wake(transaction.writes.lazy.map { $0.key })

@@ -44,8 +44,8 @@ package struct ClaimAcquisition: Sendable {
     /// Begins an attempt. Its first input is `found(nil)`, because most keys are new.
     package init(_ terms: ClaimTerms) { self.terms = terms }
 
-    /// Returns the next action.
-    package mutating func handle(_ input: Input, at now: ClaimTime) -> Action {
+    /// Returns the next action. `now` is the stamp that a request to a node would get.
+    package mutating func handle(_ input: Input, at now: HybridTime) -> Action {
         switch input {
         case .stored(let version):
             guard let proposed else { preconditionFailure("a claim is stored only after it was proposed") }
@@ -55,9 +55,12 @@ package struct ClaimAcquisition: Sendable {
             guard var other = StoredClaim(found.bytes) else {
                 return propose(after: nil, if: .version(found.version), at: now)
             }
-            guard other.request == terms.request else { return .fail(.keyReused) }
+            guard other.request == terms.request else {
+                guard other.response?.refusesInvalidRequest == true else { return .fail(.keyReused) }
+                return propose(after: nil, if: .version(found.version), at: now)
+            }
             if let response = other.response { return .replay(response) }
-            guard other.isSettled(at: now) || ClaimMutation.takeoverBeforeSettled.isOn else { return wait() }
+            guard now.milliseconds > other.settledMs || ClaimMutation.takeoverBeforeSettled.isOn else { return wait() }
             guard terms.isResumable || ClaimMutation.resumesAnyHandler.isOn else {
                 return .fail(other.oversizedStatus.map { .oversized(status: $0) } ?? .unfinished)
             }
@@ -71,13 +74,12 @@ package struct ClaimAcquisition: Sendable {
         return waitedMs > Self.lengthsWaitedMax * terms.lengthMs ? .fail(.unfinished) : .read(afterMs: Self.pauseMs)
     }
 
-    private mutating func propose(after earlier: StoredClaim?, if condition: Condition, at now: ClaimTime) -> Action {
+    private mutating func propose(after earlier: StoredClaim?, if condition: Condition, at now: HybridTime) -> Action {
         stores += 1
         guard stores <= Self.storesMax else { return .fail(.contended) }
-        var claim = StoredClaim(
-            request: terms.request, holder: terms.holder, untilMs: 0, number: earlier?.number ?? terms.number)
-        (claim.since, claim.begun) = (earlier?.since, earlier == nil ? now.cluster : nil)
-        claim.setEnd(to: now.cluster.milliseconds + terms.lengthMs, at: now)
+        var claim = StoredClaim(request: terms.request, holder: terms.holder, number: earlier?.number ?? terms.number)
+        (claim.since, claim.begun) = (earlier?.since, earlier == nil ? now : nil)
+        claim.settledMs = now.milliseconds + terms.lengthMs
         proposed = claim
         return .store(claim.bytes, if: condition)
     }

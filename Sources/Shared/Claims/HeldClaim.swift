@@ -50,13 +50,13 @@ package struct HeldClaim: Sendable {
     /// The attempt may send a write only if that takes effect by this millisecond of the cluster's time, or never. An attempt that
     /// cannot be resumed has no limit, because its retries are told that the outcome is unknown.
     package var writesUntilMs: UInt64 {
-        terms.isResumable && !ClaimMutation.holderWritesForEver.isOn ? claim.settledMs ?? 0 : .max
+        terms.isResumable && !ClaimMutation.holderWritesForEver.isOn ? claim.settledMs : .max
     }
 
     /// The claim to store for a later `writesUntilMs`.
-    package func renewal(at now: ClaimTime) -> StoredClaim {
+    package func renewal(at now: HybridTime) -> StoredClaim {
         var renewed = claim
-        renewed.setEnd(to: now.cluster.milliseconds + terms.lengthMs, at: now)
+        renewed.settledMs = now.milliseconds + terms.lengthMs
         return renewed
     }
 
@@ -82,12 +82,10 @@ package struct HeldClaim: Sendable {
     /// - Parameters:
     ///   - hasApplied: whether one of its writes is known to have taken effect.
     ///   - settledMs: the time after which none of them does.
-    package func close(after outcome: Outcome, hasApplied: Bool, settledMs: UInt64, at now: ClaimTime)
-        -> (change: Change, report: Report)
-    {
+    package func close(after outcome: Outcome, hasApplied: Bool, settledMs: UInt64) -> (change: Change, report: Report) {
         // The next attempt waits only for the writes that were sent.
         var released = claim
-        released.setEnd(to: ClaimMutation.releaseForgetsWrites.isOn ? 0 : settledMs, at: now)
+        released.settledMs = ClaimMutation.releaseForgetsWrites.isOn ? 0 : settledMs
         let isResumed = resumption != nil
         switch outcome {
         case .succeeded(let response) where response.body.count > StoredResponse.bodyBytesMax:
@@ -97,8 +95,8 @@ package struct HeldClaim: Sendable {
         case .refused(_, coversEarlierAttempts: false) where isResumed && !ClaimMutation.resumedRefusalReported.isOn:
             return (.store(released), .unknown)
         case .refused(let response, _):
-            // A caller may correct the cause and use its key again. With other scopes, only a late attempt would.
-            return terms.scope == .caller || ClaimMutation.refusalFreesKey.isOn ? (.delete, .outcome) : store(response)
+            // An attempt that is still on its way could act once the cause of the refusal has gone.
+            return ClaimMutation.refusalFreesKey.isOn ? (.delete, .outcome) : store(response)
         case .unavailable:
             let mayHaveActed = hasApplied || isResumed && !ClaimMutation.failedResumptionFreesKey.isOn
             let isUnknown = hasApplied && !ClaimMutation.partialEffectReportedUnavailable.isOn
@@ -117,9 +115,9 @@ package struct HeldClaim: Sendable {
     private func store(_ response: StoredResponse) -> (change: Change, report: Report) {
         var answered = claim
         answered.response = response
-        let hasOtherAttempts =
-            resumption != nil || terms.scope == .retried && !ClaimMutation.retriedResponseDeferred.isOn
-        if hasOtherAttempts { return (.store(answered), terms.isResumable ? .outcomeIfStored : .outcome) }
-        return (.store(answered), terms.scope == .caller ? .outcome : .outcomeAtOnce)
+        if resumption == nil, terms.isSoleAttempt || ClaimMutation.retriedResponseDeferred.isOn {
+            return (.store(answered), .outcomeAtOnce)
+        }
+        return (.store(answered), terms.isResumable ? .outcomeIfStored : .outcome)
     }
 }

@@ -2,8 +2,6 @@ import JSON
 import Wire
 
 /// What the cluster stores for a request with an `Idempotency-Key`: which attempt may run, or the response.
-///
-/// Releases up to 0.6.0 ignore `begun` and `settledMs`, and write neither.
 package struct StoredClaim: Sendable {
     /// A digest of the request.
     package let request: String
@@ -11,10 +9,9 @@ package struct StoredClaim: Sendable {
     package let holder: String
     /// Shared by all attempts, so that they create the same things.
     package let number: UInt64
-    /// The wall clock's time at `settledMs`, for gateways that do not read that.
-    var untilMs: UInt64
-    /// After this millisecond of the cluster's time, no write of the holder takes effect.
-    var settledMs: UInt64?
+    /// After this millisecond of the cluster's time, no write of the holder takes effect. The claims of releases up to 0.6.0 have
+    /// none, and no node admits their gateways.
+    var settledMs: UInt64 = 0
     /// The cluster's time just before the first claim was sent.
     var begun: HybridTime?
     /// See ``Resumption/since``. Nil in a first claim, which cannot know its own version.
@@ -23,19 +20,19 @@ package struct StoredClaim: Sendable {
     /// The status of a response that was too large to store.
     var oversizedStatus: Int?
 
-    /// A claim that ends at `untilMs` of the wall clock.
-    package init(request: String, holder: String, untilMs: UInt64, number: UInt64) {
-        (self.request, self.holder, self.untilMs, self.number) = (request, holder, untilMs, number)
+    /// A claim whose holder can write no more.
+    package init(request: String, holder: String, number: UInt64) {
+        (self.request, self.holder, self.number) = (request, holder, number)
     }
 
     /// Nil for bytes that are no claim.
     package init?(_ bytes: [UInt8]) {
         guard let document = try? JSONValue(parsing: bytes), case .string(let request)? = document["request"],
-            case .string(let holder)? = document["claim"], case .number(let until)? = document["until"],
+            case .string(let holder)? = document["claim"],
             case .string(let text)? = document["number"], let number = Hex.number(text[...])
         else { return nil }
-        self.init(request: request, holder: holder, untilMs: UInt64(until.text) ?? 0, number: number)
-        if case .number(let settled)? = document["settled"] { settledMs = UInt64(settled.text) }
+        self.init(request: request, holder: holder, number: number)
+        if case .number(let settled)? = document["settled"] { settledMs = UInt64(settled.text) ?? 0 }
         if case .string(let text)? = document["begun"] { begun = Hex.number(text[...]).map { HybridTime($0) } }
         if case .string(let text)? = document["since"] { since = Ballot(text) }
         if case .number(let status)? = document["oversized"] { oversizedStatus = Int(status.text) }
@@ -48,24 +45,14 @@ package struct StoredClaim: Sendable {
         writer.object { writer in
             writer.member("request", request)
             writer.member("claim", holder)
-            writer.member("until", untilMs)
             writer.member("number", Hex.fixed(number))
             if let response { return response.writeMembers(to: &writer) }
-            if let settledMs { writer.member("settled", settledMs) }
+            writer.member("settled", settledMs)
             if let begun { writer.member("begun", Hex.fixed(begun.rawValue)) }
             if let since { writer.member("since", since.description) }
             if let oversizedStatus { writer.member("oversized", oversizedStatus) }
         }
         return writer.bytes
-    }
-
-    func isSettled(at now: ClaimTime) -> Bool {
-        settledMs.map { now.cluster.milliseconds > $0 } ?? (now.wallMs >= untilMs)
-    }
-
-    mutating func setEnd(to ms: UInt64, at now: ClaimTime) {
-        settledMs = ms
-        untilMs = now.wallMs + ms - min(ms, now.cluster.milliseconds)
     }
 
     /// The value for `since`. The claim's own version may be a ballot that was promised long before the request.
@@ -78,6 +65,8 @@ package struct StoredClaim: Sendable {
 package struct StoredResponse: Sendable {
     /// In base 64, a body of this size still fits into a value.
     package static let bodyBytesMax = 700 << 10
+    /// The statuses that blame the request itself, and so are true of every attempt at it.
+    package static let invalidRequestStatuses = [400, 413, 422]
 
     /// The HTTP status.
     package let status: Int
@@ -90,6 +79,9 @@ package struct StoredResponse: Sendable {
     package init(status: Int, headers: [(name: String, value: String)], body: [UInt8]) {
         (self.status, self.headers, self.body) = (status, headers, body)
     }
+
+    /// Such a refusal holds the key only against the same request, so that a form can be corrected and sent again.
+    var refusesInvalidRequest: Bool { Self.invalidRequestStatuses.contains(status) }
 
     fileprivate init?(in document: JSONValue) {
         guard case .number(let number)? = document["status"], let status = Int(number.text),

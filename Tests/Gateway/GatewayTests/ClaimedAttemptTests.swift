@@ -51,7 +51,7 @@ import Wire
 
     @Test func `a handler whose claim was taken over writes nothing more`() async throws {
         try await withRoute { _, client in
-            try await client.put(Self.register, StoredClaim(request: "", holder: "next", untilMs: 0, number: 1).bytes)
+            try await client.put(Self.register, StoredClaim(request: "", holder: "next", number: 1).bytes)
             await Self.outlastClaim(client)
             try await client.put(Key("a"), [1])
         } _: { gateway async throws in
@@ -72,14 +72,47 @@ import Wire
     }
 
     @Test(arguments: ["retries", "retried", "caller"])
-    func `a refusal is stored unless the caller may use its key again`(scope: String) async throws {
+    func `a refusal is stored in every scope`(scope: String) async throws {
         try await RealGateway.with { gateway in
             let headers = Self.headers + ["Idempotency-Scope: \(scope)", "If-None-Match: *"]
             try await gateway.client.put(Key("seat"), [1])
             #expect(try await gateway.call("PUT /kv/seat", #"{"value":2}"#, headers: headers).status == "412")
             try await gateway.client.delete(Key("seat"))
             let late = try await gateway.call("PUT /kv/seat", #"{"value":2}"#, headers: headers)
-            #expect(late.status == (scope == "caller" ? "200" : "412"))
+            #expect(late.status == "412")
+        }
+    }
+
+    @Test func `an attempt whose last byte arrives after the refusal of its retry does not act`() async throws {
+        try await RealGateway.with { gateway in
+            try await gateway.client.put(Key("seat"), [1])
+            let slow = try #require(HTTPSocket(port: gateway.port))
+            slow.send(
+                "PUT /kv/seat HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer an-admin-token\r\nIdempotency-Key: k\r\n"
+                    + "If-None-Match: *\r\nConnection: close\r\nContent-Type: application/json\r\nContent-Length: 11\r\n\r\n"
+                    + #"{"value":2"#)
+            let headers = Self.headers + ["If-None-Match: *"]
+            #expect(try await gateway.call("PUT /kv/seat", #"{"value":2}"#, headers: headers).status == "412")
+            try await gateway.client.delete(Key("seat"))
+            slow.send("}")
+            let late = try HTTPExchange(await slow.receive())
+            #expect(late.status == "412")
+            #expect(try await gateway.client.get(Key("seat")) == nil)
+        }
+    }
+
+    /// Release 0.6.0 wrote the first form, and 0.8.0 the second.
+    @Test(arguments: ["", #","settled":1,"begun":"0000000000000001""#])
+    func `the open claim of an earlier release is resumed`(members: String) async throws {
+        try await withRoute { call, _ in
+            guard call.isResumed, call.idempotencyNumber == 7 else { throw Problem.keyReused }
+        } _: { gateway async throws in
+            let request = Hex.fixed(XXH64.hash(Array("POST /work\n".utf8)))
+            let stored = """
+                {"request":"\(request)","claim":"00000000000000aa","until":1798000000000,"number":"0000000000000007"\(members)}
+                """
+            try await gateway.client.put(Self.register, Array(stored.utf8))
+            #expect(try await gateway.call("POST /work", headers: Self.headers).status == "204")
         }
     }
 

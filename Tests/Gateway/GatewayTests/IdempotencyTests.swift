@@ -23,7 +23,7 @@ import Wire
     private func leaveClaim(_ gateway: RealGateway, _ key: String, _ head: String, _ body: String) async throws {
         let request = Hex.fixed(XXH64.hash(Array("\(head)\n\(body)".utf8)))
         let caller = Hex.fixed(XXH64.hash(Array("admin-token".utf8)))
-        let claim = StoredClaim(request: request, holder: "0", untilMs: 0, number: 7)
+        let claim = StoredClaim(request: request, holder: "0", number: 7)
         try await gateway.client.put(.system("idempotent/\(caller)/\(key)"), claim.bytes)
     }
 
@@ -223,13 +223,48 @@ import Wire
         }
     }
 
-    @Test func aRefusedRequestMayBeSentAgain() async throws {
+    @Test func `a refusal uses up its key, and a new key tries again`() async throws {
         try await RealGateway.with { gateway in
-            #expect(try await publish(gateway, "d").code == "topic_not_found")
+            let first = try await publish(gateway, "d")
+            #expect(first.code == "topic_not_found" && !first.text.contains("stored refusal"), "\(first.text)")
             #expect(try await gateway.call("PUT /topics/t", #"{"partitions":1}"#).status == "201")
-            // Another body too: nothing was made for the key.
-            let corrected = try await publish(gateway, "d", #"{"records":[{"value":"corrected"}]}"#)
-            #expect(corrected.status == "200", "\(corrected.text)")
+            let again = try await publish(gateway, "d")
+            #expect(again.code == "topic_not_found" && again.headers.contains("idempotency-replayed: true"))
+            #expect(again.text.contains("this is the stored refusal") && again.text.contains("send a new key"))
+            #expect(try await publish(gateway, "d", #"{"records":[{"value":2}]}"#).code == "idempotency_key_reused")
+            #expect(try await publish(gateway, "new").status == "200")
+            #expect(try await records(gateway) == 1)
+        }
+    }
+
+    @Test func `an invalid request stays refused, and its correction may have the same key`() async throws {
+        try await RealGateway.with { gateway in
+            let invalid = #"{"partitions":0}"#
+            for isRepeated in [false, true] {
+                let refusal = try await gateway.call("PUT /topics/t", invalid, headers: ["Idempotency-Key: form"])
+                #expect(refusal.status == "422" && refusal.text.contains("stored refusal") == isRepeated)
+            }
+            for (body, status) in [(#"{"partitions":1}"#, "201"), (#"{"partitions":1}"#, "201"), (invalid, "422")] {
+                let answer = try await gateway.call("PUT /topics/t", body, headers: ["Idempotency-Key: form"])
+                #expect(answer.status == status, "\(answer.text)")
+                #expect((answer.code == "idempotency_key_reused") == (body == invalid))
+            }
+        }
+    }
+
+    @Test func `the refusal of very many invalid fields is stored in short`() async throws {
+        try await RealGateway.with { gateway in
+            let names = (0..<900).map { #"{"key":"\#($0)","value":1,"\#(String(repeating: "x", count: 900))":1}"# }
+            let body = #"{"writes":[\#(names.joined(separator: ","))]}"#
+            let first = try await gateway.call("POST /kv/batch/write", body, headers: ["Idempotency-Key: many"])
+            let again = try await gateway.call("POST /kv/batch/write", body, headers: ["Idempotency-Key: many"])
+            #expect(first.code == "invalid_body" && again.code == "invalid_body")
+            #expect(again.headers.contains("idempotency-replayed: true") && again.text.utf8.count < 64 << 10)
+        }
+    }
+
+    @Test func `a key that is empty or too long is refused`() async throws {
+        try await RealGateway.with { gateway in
             for key in ["", String(repeating: "k", count: 256)] {
                 let invalid = try await publish(gateway, key)
                 #expect(invalid.status == "422" && invalid.code == "invalid_parameter", "\(invalid.text)")

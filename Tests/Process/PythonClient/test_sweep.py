@@ -153,14 +153,16 @@ def test_a_late_attempt_at_any_route_gets_the_stored_response(cluster):
                 body = example_body(operation, description["components"]["schemas"])
                 target, key = re.sub(r"\{[^}]*\}", "1", path), uuid.uuid4().hex
                 retry, late = (
-                    gateway.request(method, target, headers={"Idempotency-Key": key, "Idempotency-Scope": scope}, **body)
-                    for gateway, scope in ((second, "retried"), (first, "retries"))
+                    gateway.request(method, target, headers={"Idempotency-Key": key, **scope}, **body)
+                    for gateway, scope in ((second, {}), (first, {"Idempotency-Scope": "retries"}))
                 )
                 is_replayed = "Idempotency-Replayed" in late.headers
                 replayed += is_replayed
-                # A request that is invalid in itself, and a transaction without its topic, have claimed no key.
-                may_run_again = retry.status_code in (400, 415, 422) or (path == "/txn" and retry.status_code == 404)
-                assert late.status_code == retry.status_code, f"{method} {path}: {retry.text} then {late.text}"
+                # A request whose body is not read, and a transaction without its topic, have claimed no key.
+                may_run_again = retry.status_code == 415 or (path == "/txn" and retry.status_code == 404)
+                # A repeated order returns the delivery that exists.
+                status = 200 if (path, retry.status_code) == ("/deliveries", 201) else retry.status_code
+                assert late.status_code == status, f"{method} {path}: {retry.text} then {late.text}"
                 assert is_replayed or may_run_again, f"{method} {path} ran again: {late.text}"
     assert without_key == ROUTES_WITHOUT_KEY
     assert replayed > 50

@@ -16,6 +16,12 @@ extension Operation {
             "placeOrder", .deliveries, "Orders a delivery.",
             details: "The origin and the destination must be inside the city and outside its permanent no-fly areas. "
                 + "An order that a temporary area blocks waits. A time window that no drone could meet is refused.",
+            parameters: [
+                .header(
+                    "Idempotency-Key", .text(1...255),
+                    "An identical request sent by any user within 24 hours returns the current state of what it created, with `Idempotency-Replayed`."
+                )
+            ],
             body: .closed([
                 .required("origin", .position, "Where the parcel is picked up."), .required("destination", .position),
                 .required("weight", .number(above: 0, upTo: rules.heaviestPayloadKg), "Kilograms."),
@@ -27,7 +33,7 @@ extension Operation {
                 .optional("latest", Schema.time.orNull, "The parcel should be dropped off by this time."),
             ]).example(
                 #"{"origin":{"lat":41.9028,"lon":12.4964},"destination":{"lat":41.8902,"lon":12.4922},"weight":0.8}"#),
-            idempotencyKey: .isHandled,
+            idempotencyKey: .isKeptInCommit,
             answers: [
                 .json(.delivery, "the delivery was created", status: .created, headers: ["Location"]),
                 .json(.delivery, "the delivery that this `Idempotency-Key` created earlier", headers: ["Location"]),

@@ -137,6 +137,8 @@ export class ClosureForm {
             this.#cancel();
             this.#onClosed();
         } catch (problem) {
+            // The gateway would repeat its refusal for this key. After any other failure, the closure may exist.
+            if ([409, 422].includes(problem.status)) this.#key = randomKey();
             this.#say(refusalText(problem), true);
         } finally {
             submit.disabled = false;

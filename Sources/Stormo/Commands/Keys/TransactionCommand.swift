@@ -41,7 +41,9 @@ struct TransactionCommand: AsyncParsableCommand {
         }
         print(result, of: transaction)
         if result.isReplayed, idempotencyKey != nil {
-            Console.error("note: this is the stored outcome of an earlier request with the same idempotency key")
+            let advice = result.isCommitted ? "" : "; pass a new key to try again"
+            Console.error(
+                "note: this is the stored outcome of an earlier request with the same idempotency key\(advice)")
         }
         if result.isPending { Console.warning("a partition is unavailable, and gets its records later") }
         guard result.isCommitted else {

@@ -14,19 +14,17 @@ final class ClaimingGateway {
     private var hasApplied = false
     private var settledMs: UInt64 = 0
 
-    init(run: RetryRun, _ request: KeyedCalls.Request, scope: ClaimScope) {
+    init(run: RetryRun, _ request: KeyedCalls.Request, isSoleAttempt: Bool) {
         (self.run, self.request) = (run, request)
         let limits = run.cluster.limits
         acquisition = ClaimAcquisition(
             ClaimTerms(
-                request: 1, random: (run.pick(0...1 << 62), run.pick(0...1 << 62)), scope: scope,
+                request: 1, random: (run.pick(0...1 << 62), run.pick(0...1 << 62)), isSoleAttempt: isSoleAttempt,
                 isResumable: request.handler != .unrepeatable,
                 lengthMs: limits.clientWriteAgeMaxMs + 2 * limits.operationTimeoutMs))
     }
 
-    private var now: ClaimTime {
-        ClaimTime(cluster: HybridTime(milliseconds: run.cluster.wallMs), wallMs: run.cluster.wallMs)
-    }
+    private var now: HybridTime { HybridTime(milliseconds: run.cluster.wallMs) }
 
     /// The client gets no response if the gateway dies, or the response is lost.
     func serve(_ respond: @escaping (KeyedCalls.Response) -> Void) {
@@ -110,7 +108,7 @@ final class ClaimingGateway {
             case .unavailable: .unavailable
             case .unknown: .unknown
             }
-        guard let (change, report) = claim?.close(after: outcome, hasApplied: hasApplied, settledMs: settledMs, at: now)
+        guard let (change, report) = claim?.close(after: outcome, hasApplied: hasApplied, settledMs: settledMs)
         else { return }
         let bytes: [UInt8]? = if case .store(let stored) = change { stored.bytes } else { nil }
         if report == .outcomeAtOnce {

@@ -45,6 +45,8 @@ final class KeyedCalls {
     private let key: Key
     private let handler: Handler
     private let node: Int
+    /// False for a program that sends no `Idempotency-Scope`, as with curl.
+    private let sendsScope: Bool
     private var history: [RegisterOperation] = []
     private var lastValue = 0
     private var written: (value: Int, version: Ballot)?
@@ -54,7 +56,7 @@ final class KeyedCalls {
 
     init(run: RetryRun, number: Int) {
         (self.run, key) = (run, Key("keyed/\(number)"))
-        node = number % 3
+        (node, sendsScope) = (number % 3, run.pick(0...2) > 0)
         handler = Handler.allCases[number % Handler.allCases.count]
     }
 
@@ -103,20 +105,20 @@ final class KeyedCalls {
 
     private func stop() { readsUntilMs = run.cluster.nowMs + 20_000 }
 
-    /// Acts like the packages, but also takes the response of an earlier retry. The scope `retries` forbids that for a first attempt.
+    /// Acts like the packages, but also takes the response of an earlier attempt, unless that was sent as the sole one.
     private func repeatUntilSettled(_ request: Request, _ done: @escaping (Response) -> Void) {
         var (begun, silent, isInDoubt, isOver) = (0, 0, false, false)
         func end(_ response: Response) { if !exchange(&isOver, with: true) { done(response) } }
         func attempt() {
             guard !isOver else { return }
             guard begun < Self.attemptsMax else { return end(.unknown) }
-            let scope: ClaimScope = silent > 0 || isInDoubt ? .retried : .retries
-            let gateway = ClaimingGateway(run: run, request, scope: scope)
+            let isSoleAttempt = sendsScope && silent == 0 && !isInDoubt
+            let gateway = ClaimingGateway(run: run, request, isSoleAttempt: isSoleAttempt)
             (begun, silent) = (begun + 1, silent + 1)
             let number = begun
             run.after(ms: run.pick(0...3) == 0 ? run.pick(0...16_000) : 0) { [run] in
                 gateway.serve { response in
-                    guard scope == .retried || begun == number else { return }
+                    guard !isSoleAttempt || begun == number else { return }
                     silent -= 1
                     switch response {
                     case .succeeded, .refused: return end(response)
