@@ -16,8 +16,6 @@ struct KeyBatchRoutes {
     static let responseBytesMax = 4 << 20
     /// The values of the header `Stormo-Key-Wait-Ms`.
     static let keyWaitMsRange = 1...60_000
-    /// Writes of one request in flight. They share syncs, and their values are in memory already.
-    private static let writesInFlightMax = 256
 
     var routes: [Route] {
         let readKeys = Resources.bodyNames(.read, .key) { Self.names(in: $0["keys"]) { $0 } }
@@ -169,55 +167,24 @@ struct KeyBatchRoutes {
 
     // MARK: Writing
 
-    private typealias Write = (key: Key, change: RegisterChange)
-
     private func write(_ call: Call) throws -> Reply {
-        let writes = try writes(of: call)
-        guard writes.contains(where: { services.computedKeys.mayCompute($0.key) }) else {
-            return try store(writes, call)
+        let batch = KeyBatch(writes: try writes(of: call))
+        guard batch.writes.contains(where: { services.computedKeys.mayCompute($0.key) }) else {
+            return try reply(to: batch, for: call)
         }
         return .task {
-            for write in writes { try await services.computedKeys.requireStored(write.key) }
-            return try await store(writes, call).response()
+            for write in batch.writes { try await services.computedKeys.requireStored(write.key) }
+            return try await reply(to: batch, for: call).response()
         }
     }
 
-    private func store(_ writes: [Write], _ call: Call) throws -> Reply {
-        let trace = call.record.trace.context
-        guard call.attempt?.id.isNamed != false || !writes.contains(where: \.change.isConditional) else {
-            throw Problem.notPlainWrite
-        }
-        let (attempts, window) = (services.firstAttempts, call.attempt?.id.window)
-        let entries = call.attempt == nil ? [] : writes.map { AttemptEntry($0.key, $0.change) }
-        if case .recall(let id)? = call.attempt {
-            return .task {
-                let results = try await attempts.results(of: id, by: call.identity, entries)
-                return Self.response(to: writes, results.map(\.writeAnswer))
-            }
-        }
-        return .callback { [client = services.client, waits = services.context.keyWaits] respond in
-            let number = call.attempt.flatMap { attempts.begin($0.id, of: call.identity, entries) }
-            let permit = WritePermit.current
-            let name = call.attempt.flatMap { $0.id.isNamed ? $0.id.producerID(of: call.identity) : nil }
-            KeyFanOut<WriteAnswer>.run(count: writes.count, inFlightMax: Self.writesInFlightMax) { index, done in
-                let (key, change) = writes[index]
-                if let name, change.isConditional {
-                    return NamedWrites(by: client, named: name, within: window).write(
-                        key, change, trace: trace, completion: done)
-                }
-                client.write(
-                    key, change, consistency: .quorum, trace: trace, within: window, permit: permit, completion: done)
-            } completion: {
-                if number != nil { attempts.finish(number, $0.map { AttemptResult($0) }) }
-                waits.wake(writes.lazy.map { $0.key })
-                respond(.success(Self.response(to: writes, $0)))
-            }
-        }
+    private func reply(to batch: KeyBatch, for call: Call) throws -> Reply {
+        try WritePath(services).reply(to: batch, for: call) { Self.response(to: $0.writes, $1) }
     }
 
-    private func writes(of call: Call) throws -> [Write] {
+    private func writes(of call: Call) throws -> [KeyBatch.Write] {
         var fields = try FieldReader(call)
-        var writes: [Write] = []
+        var writes: [KeyBatch.Write] = []
         var seen: Set<Key> = []
         for (index, entry) in fields.batch("writes").enumerated() {
             guard case .object(let object) = entry else {
@@ -239,7 +206,7 @@ struct KeyBatchRoutes {
         return writes
     }
 
-    private static func response(to writes: [Write], _ outcomes: [Result<WriteAnswer, ClientError>]) -> Response {
+    private static func response(to writes: [KeyBatch.Write], _ outcomes: KeyBatch.Answers) -> Response {
         let results = zip(writes, outcomes).map { write, result in
             result.mapError(Problem.init).flatMap { answer -> Result<WriteAnswer?, Problem> in
                 guard answer.applied else {

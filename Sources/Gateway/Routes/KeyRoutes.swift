@@ -1,4 +1,3 @@
-import Claims
 import HTTPTypes
 import JSON
 import StormoClient
@@ -202,47 +201,29 @@ struct KeyRoutes {
         }
     }
 
-    /// What a write asks for.
-    private struct Write: Sendable {
-        let key: Key
-        let consistency: WriteConsistency
-        let condition: WriteCondition
-        let value: [UInt8]
-        let ttlMs: UInt64?
+    private static let putMembers = [
+        "value", StoredValue.base64Name("value"), "ttl", "ttl_sec", "expires_at", "key", "version", "stale_possible",
+        "replica",
+    ]
 
-        private static let members = [
-            "value", StoredValue.base64Name("value"), "ttl", "ttl_sec", "expires_at", "key", "version",
-            "stale_possible", "replica",
-        ]
-
-        init(_ call: Call, _ computedKeys: [any ComputedKeys], _ client: StormoClient) throws(Problem) {
-            key = try KeyName.key(call.parameter("key"), field: "key")
-            consistency = try call.query.word("consistency", WriteConsistency.self) ?? .quorum
-            condition = try WriteCondition(call)
-            if condition != .none, consistency != .quorum, consistency != .serial {
-                throw .invalidParameter("consistency", "a condition needs quorum or serial")
-            }
-            var fields = try FieldReader(call)
-            value = fields.storedValue("value", of: call.body)
-            ttlMs = fields.timeToLive(nowMs: client.timeOfDayMs)
-            // A misspelt time to live would make the key permanent. What a read gives is accepted.
-            fields.refuseOthers(than: Self.members)
-            try fields.check()
-            try KeyRoutes.checkSize(of: value)
-            try computedKeys.check(value, for: key)
+    private func parsePut(_ call: Call) throws(Problem) -> KeyWrite {
+        let key = try KeyName.key(call.parameter("key"), field: "key")
+        let consistency = try call.query.word("consistency", WriteConsistency.self) ?? .quorum
+        let condition = try WriteCondition(call)
+        if condition != .none, consistency != .quorum, consistency != .serial {
+            throw .invalidParameter("consistency", "a condition needs quorum or serial")
         }
-
-        /// The change where nothing is asked of what is there.
-        var change: RegisterChange { .put(value: value, ttlMs: ttlMs, condition: .none) }
-
-        /// The answer, given what the cluster has answered.
-        func answer(_ written: WriteAnswer) -> Response {
-            Response(version: written.version) {
-                $0.member("key", key.description)
-                $0.member("version", written.version?.description)
-                if let expiry = written.expiryMs { $0.member("expires_at", Timestamp.rfc3339(milliseconds: expiry)) }
-            }
-        }
+        var fields = try FieldReader(call)
+        let value = fields.storedValue("value", of: call.body)
+        let ttlMs = fields.timeToLive(nowMs: services.client.timeOfDayMs)
+        // A misspelt time to live would make the key permanent. What a read gives is accepted.
+        fields.refuseOthers(than: Self.putMembers)
+        try fields.check()
+        try Self.checkSize(of: value)
+        try services.computedKeys.check(value, for: key)
+        return KeyWrite(
+            services: services, key: key, value: value, ttlMs: ttlMs, requirement: KeyWrite.Requirement(condition),
+            consistency: consistency.wire)
     }
 
     private static func checkSize(of value: [UInt8]) throws(Problem) {
@@ -251,111 +232,30 @@ struct KeyRoutes {
     }
 
     private func write(_ call: Call) throws -> Reply {
-        let write = try Write(call, services.computedKeys, services.client)
-        guard services.computedKeys.mayCompute(write.key) else { return try store(write, call) }
+        let write = try parsePut(call)
+        guard services.computedKeys.mayCompute(write.key) else { return reply(to: write, for: call) }
         return .task {
             try await services.computedKeys.requireStored(write.key)
-            return try await store(write, call).response()
+            return try await reply(to: write, for: call).response()
         }
     }
 
-    private func store(_ write: Write, _ call: Call) throws -> Reply {
-        if write.condition != .none, let named = try NamedAttempt(call, services) {
-            return .task {
-                write.answer(
-                    try await named.run(write.change, of: write.key) { keys in
-                        try await write.condition.apply(to: write.key, services.context) { wanted throws(ClientError) in
-                            try await keys.compareAndSet(write.key, write.value, if: wanted, ttlMs: write.ttlMs)
-                        }
-                    })
+    private func reply(to write: KeyWrite, for call: Call) -> Reply {
+        WritePath(services).reply(to: write, for: call) { key, written in
+            Response(version: written.version) {
+                $0.member("key", key.description)
+                $0.version(written.version, expiryMs: written.expiryMs)
             }
         }
-        if let attempt = call.attempt {
-            guard write.consistency == .quorum else { throw Problem.notPlainWrite }
-            return .task { write.answer(try await retry(write.change, of: write.key, attempt, call)) }
-        }
-        guard write.condition == .none, !call.isResumed else {
-            return .task { try await writeAfterChecks(write, call) }
-        }
-        let trace = call.record.trace.context
-        return .callback { done in
-            services.client.write(write.key, write.change, consistency: write.consistency.wire, trace: trace) {
-                written in
-                services.context.keyWaits.wake(CollectionOfOne(write.key))
-                done(Result { write.answer(try written.get()) })
-            }
-        }
-    }
-
-    /// A write that may take several requests to the cluster: it has a condition, or resumes an interrupted attempt.
-    private func writeAfterChecks(_ write: Write, _ call: Call) async throws -> Response {
-        // A quorum read cannot confirm a write to all replicas.
-        let effect: Cell.Content? = write.condition == .none && write.consistency != .all ? .value(write.value) : nil
-        if let done = try await earlierWrite(of: call, to: write.key, recognisedBy: effect) {
-            return write.answer(done)
-        }
-        let answer = try await write.condition.apply(to: write.key, services.context) { wanted throws(ClientError) in
-            switch wanted {
-            case .none:
-                try await services.client.write(write.key, write.change, consistency: write.consistency.wire)
-            default: try await services.client.compareAndSet(write.key, write.value, if: wanted, ttlMs: write.ttlMs)
-            }
-        }
-        services.context.keyWaits.wake(CollectionOfOne(write.key))
-        return write.answer(answer)
     }
 
     private func delete(_ call: Call) async throws -> Response {
         let key = try KeyName.key(call.parameter("key"), field: "key")
         try await services.computedKeys.requireStored(key)
-        let condition = try WriteCondition(call)
-        if condition != .none, let named = try NamedAttempt(call, services) {
-            _ = try await named.run(.delete(condition: .none), of: key) { keys in
-                try await condition.apply(to: key, services.context) { wanted throws(ClientError) in
-                    try await keys.write(key, .delete(condition: wanted))
-                }
-            }
-            return Response(status: .noContent)
-        }
-        if let attempt = call.attempt {
-            _ = try await retry(.delete(condition: .none), of: key, attempt, call)
-            return Response(status: .noContent)
-        }
-        if try await earlierWrite(of: call, to: key, recognisedBy: condition == .none ? .tombstone : nil) != nil {
-            return Response(status: .noContent)
-        }
-        _ = try await condition.apply(to: key, services.context) { wanted throws(ClientError) in
-            try await services.client.delete(key, if: wanted)
-        }
+        let requirement = KeyWrite.Requirement(try WriteCondition(call))
+        let deletion = KeyWrite(services: services, key: key, value: nil, requirement: requirement)
+        _ = try await WritePath(services).perform(deletion, for: call)
         return Response(status: .noContent)
-    }
-
-    private func retry(_ change: RegisterChange, of key: Key, _ attempt: WriteAttempt, _ call: Call) async throws
-        -> WriteAnswer
-    {
-        if case .recall(let id) = attempt {
-            let entries = [AttemptEntry(key, change)]
-            return try await services.firstAttempts.results(of: id, by: call.identity, entries)[0].writeAnswer.get()
-        }
-        let begunBy = call.resumption?.since.time ?? services.client.hybridTime
-        return try await services.client.retry(change, of: key, after: attempt.id.window, begunBy: begunBy)
-    }
-
-    /// Returns the result of an earlier attempt if the key holds `effect`, and nil if the write is safe to make. Throws 504 otherwise.
-    private func earlierWrite(of call: Call, to key: Key, recognisedBy effect: Cell.Content?) async throws
-        -> WriteAnswer?
-    {
-        guard let resumption = call.resumption else { return nil }
-        let forgottenMs = try await services.client.forgottenMs(ofWritesSince: resumption.since.time, of: key)
-        let cell = try await services.client.cell(of: key, consistency: .serial)
-        switch resumption.verdict(on: cell?.version, holdsEffect: cell?.content == effect) {
-        case .unchanged:
-            // The key may have been written, deleted and forgotten.
-            guard cell != nil || services.client.clusterTimeMs < forgottenMs else { throw Problem.unfinished }
-            return nil
-        case .done: return WriteAnswer(applied: true, version: cell?.version, expiryMs: cell?.expiryMs, current: nil)
-        case .unknown: throw Problem.unfinished
-        }
     }
 
     private func compareAndSet(_ call: Call) async throws -> Response {
@@ -374,45 +274,11 @@ struct KeyRoutes {
         try await services.computedKeys.requireStored(key)
         try Self.checkSize(of: value)
         try services.computedKeys.check(value, for: key)
-        let answer: WriteAnswer
-        if let named = try NamedAttempt(call, services) {
-            answer = try await named.run(.put(value: value, ttlMs: ttlMs, condition: .none), of: key) {
-                try await set(key, to: value, if: expected, ttlMs: ttlMs, in: $0)
-            }
-        } else {
-            _ = try await earlierWrite(of: call, to: key, recognisedBy: nil)
-            answer = try await set(key, to: value, if: expected, ttlMs: ttlMs, in: services.client)
-        }
+        let write = KeyWrite(services: services, key: key, value: value, ttlMs: ttlMs, requirement: .value(expected))
+        let answer = try await WritePath(services).perform(write, for: call)
         return Response(version: answer.version) {
             $0.member("ok", true)
-            $0.member("version", answer.version?.description)
-            if let expiry = answer.expiryMs { $0.member("expires_at", Timestamp.rfc3339(milliseconds: expiry)) }
-        }
-    }
-
-    /// Throws 409 if the key has another value.
-    private func set(_ key: Key, to value: [UInt8], if expected: ExpectedValue, ttlMs: UInt64?, in keys: some KeyStore)
-        async throws -> WriteAnswer
-    {
-        let comparison = ValueComparison(client: keys, attemptsMax: services.configuration.limits.casAttemptsMax)
-        switch try await comparison.set(key, to: value, if: expected, ttlMs: ttlMs) {
-        case .applied(let answer): return answer
-        case .different(let current):
-            var problem = Problem.conflict("comparison_failed", "the value is not the one that was expected")
-            problem.members = { writer in
-                writer.member("ok", false)
-                if let current {
-                    writer.storedValue(current.value, name: "current", nullMeans: .absent)
-                } else {
-                    writer.name("current")
-                    writer.null()
-                }
-                writer.member("version", current?.version.description)
-            }
-            throw problem
-        case .contended:
-            services.metrics.count(.casContended)
-            throw Problem.overloaded("others keep changing \(key)")
+            $0.version(answer.version, expiryMs: answer.expiryMs)
         }
     }
 }

@@ -1,4 +1,3 @@
-import Claims
 import HTTPTypes
 import JSON
 import StormoClient
@@ -37,34 +36,13 @@ struct KeyUpdateRoutes {
     private func touch(_ call: Call) async throws -> Response {
         let body = try call.fields()
         let key = try await writableKey(body)
-        let ttlMs = body.given("ttl")?.durationMs
-        guard let touched = try await touch(key, ttlMs: ttlMs, call) else {
+        let touch = KeyTouch(client: services.client, key: key, ttlMs: body.given("ttl")?.durationMs)
+        guard let touched = try await WritePath(services).perform(touch, for: call) else {
             throw Problem.notFound("key", "there is no key \(key)")
         }
         return .object(headers: [.eTag: EntityTag.quoted(touched.version.description)]) {
             $0.member("key", key.description)
             $0.version(touched.version, expiryMs: touched.expiryMs)
-        }
-    }
-
-    private func touch(_ key: Key, ttlMs: UInt64?, _ call: Call) async throws -> VersionedValue? {
-        var call = call
-        switch call.attempt {
-        case nil: break
-        case .first(let id)?: return try await services.client.touch(key, ttlMs: ttlMs, within: id.window)
-        case .recall?: throw Problem.resultNotRemembered
-        case .retry(let id)?:
-            try await services.client.waitUntilSettled(id.window)
-            call.resumption = Resumption(since: Ballot(time: id.window.start, node: .none))
-        }
-        guard let resumption = call.resumption else { return try await services.client.touch(key, ttlMs: ttlMs) }
-        let cell = try await services.client.cell(of: key, consistency: .serial)
-        let stored = VersionedValue(cell)
-        let isTouched = stored.map { services.client.hasLifetime($0, ofMs: ttlMs) } == true
-        switch resumption.verdict(on: cell?.version, holdsEffect: isTouched) {
-        case .unchanged: return try await services.client.touch(key, ttlMs: ttlMs)
-        case .done: return stored
-        case .unknown: throw Problem.unfinished
         }
     }
 

@@ -37,26 +37,12 @@ struct LockRoutes {
             throw Problem.forbidden("\(name) is the lock under which gateways write the audit topic")
         }
         let sinceMs = body.given("place").map { UInt64($0.whole) } ?? client.timeOfDayMs
-        let attempt = call.attempt
-        guard attempt?.id.isNamed != false else { throw Problem.notPlainWrite }
-        let request = attempt?.id.producerID(of: call.identity) ?? call.idempotencyNumber
-        let isFirst = if case .first? = attempt { true } else { false }
+        let request = LockRequest(
+            context: services.context, call: call, lock: name, owner: owner, ttlMs: ttlMs, waitMs: UInt64(waitMs),
+            sinceMs: sinceMs)
         let acquire: @Sendable () async throws -> LockOutcome = {
-            switch attempt {
-            case .first(let id)?:
-                return try await client.acquire(
-                    name, owner: owner, ttlMs: ttlMs, request: id.producerID(of: call.identity), within: id.window,
-                    yieldsToWaiters: waitMs > 0)
-            case .recall?: throw Problem.resultNotRemembered
-            case .retry(let id)?: try await client.settleLock(name, after: id.window)
-            case nil: break
-            }
-            return try await client.acquire(
-                name, owner: owner, ttlMs: ttlMs, waitMs: UInt64(waitMs), request: request,
-                isResumed: call.isResumed || attempt != nil, sinceMs: sinceMs)
+            try await WritePath(services).perform(request, for: call)
         }
-        let visit = waitMs > 0 && !isFirst ? services.context.attendance.begin(call, at: [.lock(name)], as: owner) : nil
-        defer { visit?.end() }
         let wait = LongWait()
         let outcome: LockOutcome
         do {

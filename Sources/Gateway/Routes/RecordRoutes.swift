@@ -1,4 +1,3 @@
-import Claims
 import HTTPTypes
 import JSON
 import StormoClient
@@ -7,9 +6,6 @@ import WireTransport
 
 /// Records of the table *Topics*: published, read and followed.
 struct RecordRoutes {
-    /// With the header of a trace, more records than this might not fit into one batch.
-    private static let tracedRecordsMax = 10_000
-
     let services: GatewayServices
 
     var routes: [Route] {
@@ -40,15 +36,8 @@ struct RecordRoutes {
         }
         // An id replaces the waiting record that has it, which may be another client's.
         if delayed.values.contains(where: { $0.id != nil }) { try call.identity.require(.write, .topic, topic) }
-        if let attempt = call.attempt, let record = delayed.values.first {
-            let (id, isAlone) = (attempt.id, records.count == 1)
-            guard id.isNamed, isAlone,
-                let named = NamedDelay(record, in: topic, named: id.producerID(of: call.identity), within: id.window)
-            else { throw Problem.notPlainWrite }
-            return try await store(named, attempt)
-        }
         guard delayed.isEmpty else { return try await publish(records, delaying: delayed, to: topic, call) }
-        let outcome = try await append(records, to: topic, call)
+        let outcome = try await WritePath(services).perform(RecordAppend(records, to: topic, call, services), for: call)
         if let error = outcome.error { throw Self.problem(error, outcome) }
         let positions = try outcome.positions()
         return Response(version: nil, capacity: 32 + positions.count * 40) {
@@ -56,76 +45,16 @@ struct RecordRoutes {
         }
     }
 
-    private func append(_ records: [Record], to topic: String, _ call: Call) async throws -> PublishOutcome {
-        let client = services.client
-        let (attempts, trace) = (services.firstAttempts, call.record.trace.context)
-        var records =
-            trace.isSampled && records.count <= Self.tracedRecordsMax ? records.map { $0.traced(trace) } : records
-        if let withKey = services.recordKeys[topic] { records = records.map(withKey) }
-        switch (call.attempt, call.idempotencyNumber) {
-        case (nil, nil): return await client.publishEach(toExisting: topic, records)
-        case (nil, let number?):
-            guard let since = call.resumption?.since else {
-                return await client.publishOnce(topic, records, producerID: number)
-            }
-            return await client.publishAgain(topic, records, producerID: number, firstSentMs: since.time.milliseconds)
-        case (.first(let id)?, _):
-            let number = attempts.begin(id, of: call.identity, Self.entries(records, in: topic))
-            let outcome = await client.publish(
-                topic, records, producerID: id.producerID(of: call.identity), within: id.window)
-            attempts.finish(number, outcome.fates.map { AttemptResult($0) })
-            return outcome
-        case (.recall(let id)?, _):
-            let results = try await attempts.results(of: id, by: call.identity, Self.entries(records, in: topic))
-            return PublishOutcome(
-                places: try results.map { result in
-                    guard case .appended(let position) = result else { throw Problem.resultNotRemembered }
-                    return position
-                })
-        case (.retry(let id)?, _):
-            guard id.rank == nil || records.count == 1 else {
-                throw Problem.invalidBody([
-                    FieldError(field: "records", detail: "the write id is that of one record, found \(records.count)")
-                ])
-            }
-            let memory = try await services.context.memory.reservePage(for: call)
-            defer { memory.release() }
-            return try await client.retryPublish(
-                topic, records, producerID: id.producerID(of: call.identity), rank: id.rank, after: id.window)
-        }
-    }
-
-    private static func entries(_ records: [Record], in topic: String) -> [AttemptEntry] {
-        let topicHash = XXH64.hash(Array(topic.utf8))
-        return records.map { AttemptEntry($0, topicHash: topicHash) }
-    }
-
-    private func store(_ record: NamedDelay, _ attempt: WriteAttempt) async throws -> Response {
-        let scheduled =
-            switch attempt {
-            case .first: try await record.store(by: services.client)
-            case .retry: try await record.retry(by: services.client)
-            case .recall: throw Problem.resultNotRemembered
-            }
-        return .object(capacity: 112) {
-            $0.name("offsets")
-            $0.array { $0.object { $0.idAndTime(of: scheduled) } }
-        }
-    }
-
-    /// Stores the delayed records first, so that their refusal leaves nothing behind.
     private func publish(_ records: [Record], delaying delayed: [Int: DelayedRecord], to topic: String, _ call: Call)
         async throws -> Response
     {
-        let later = await services.client.publishEach(
-            topic, delayed: records.indices.compactMap { delayed[$0] },
-            idempotencyKey: call.idempotencyNumber.map(Hex.fixed))
         let rest = records.indices.filter { delayed[$0] == nil }.map { records[$0] }
-        let now =
-            try rest.isEmpty || later.error != nil ? PublishOutcome(places: []) : await append(rest, to: topic, call)
+        let append = DelayedAppend(
+            delayed: records.indices.compactMap { delayed[$0] }, others: RecordAppend(rest, to: topic, call, services))
+        let outcome = try await WritePath(services).perform(append, for: call)
         let offsets: @Sendable (inout JSONWriter) -> Void = { writer in
-            var (stored, fates) = (later.stored[...], now.fates[...])
-            var doubts = repeatElement(PublishOutcome.Fate.unknown, count: later.unknownCount).makeIterator()
+            var (stored, fates) = (outcome.stored[...], outcome.others.fates[...])
+            var doubts = repeatElement(PublishOutcome.Fate.unknown, count: outcome.unknownCount).makeIterator()
             writer.name("offsets")
             writer.array {
                 for index in records.indices {
@@ -139,11 +68,10 @@ struct RecordRoutes {
                 }
             }
         }
-        let error =
-            later.error
-            ?? now.error.map { .outcomeUnknown("the delayed records are stored, but not all others (\($0))") }
-        guard let error else { return Response.object(capacity: 32 + records.count * 80) { offsets(&$0) } }
-        var problem = Self.problem(error, now)
+        guard let error = outcome.error else {
+            return Response.object(capacity: 32 + records.count * 80) { offsets(&$0) }
+        }
+        var problem = Self.problem(error, outcome.others)
         if error.isOutcomeUnknown { problem.members = offsets }
         throw problem
     }
