@@ -30,9 +30,11 @@ class Subject:
     def __init__(self, name, client, http, driver):
         self.name, self.client, self.http, self.driver = name, client, http, driver
         self.version, self.has_entered, self.counted, self.letters = None, False, 0, 0
+        # Added to the options of the call under test.
+        self.options = {}
 
     def perform(self, method, *args, keep=None, **options):
-        return self.driver.perform(method, args, options, keep)
+        return self.driver.perform(method, args, options | self.options, keep)
 
     def put(self, value, **options):
         self.version = self.client.put(self.name, value, **options)
@@ -233,6 +235,18 @@ def as_first_call(call, is_exact):
     return replace(call, title=title, method=method, is_named=False, is_first=True, is_exact=is_exact)
 
 
+def with_own_key(call):
+    def make(s):
+        s.options = {"idempotency_key": s.name}
+        return call.make(s)
+
+    return replace(call, title=f"{call.title}, with a key", make=make, method=call.method or call.title, is_named=False, is_exact=False)
+
+
+def put_if_absent_over_http(s):
+    return s.perform("request", "PUT", f"/kv/{s.name}", {"value": "mine"}, headers={"If-None-Match": "*"})
+
+
 KEYS = [
     *CONDITIONAL,
     *LOCKS,
@@ -243,11 +257,8 @@ KEYS = [
         "put with a key", nothing, lambda s: s.perform("put", s.name, "mine", idempotency_key=s.name), holds("mine"), put_other,
         method="put",
     ),
-    Call(
-        "put if absent with a key, refused", put_other,
-        lambda s: s.perform("put", s.name, "mine", if_absent=True, idempotency_key=s.name), holds("mine"), Subject.delete,
-        method="put", is_exact=False,
-    ),
+    *(with_own_key(call) for call in CONDITIONAL),
+    over_http("put if absent with curl, refused", put_other, put_if_absent_over_http, holds("mine"), Subject.delete, is_exact=False),
     Call("delete", put_other, lambda s: s.perform("delete", s.name), holds(None), put_other),
     Call("update", lambda s: s.put(0), lambda s: s.perform("add_one", "update", s.name), number),
     Call("increment", lambda s: s.put(0), lambda s: s.perform("increment", s.name), number),
@@ -281,6 +292,10 @@ TOPICS = [
     Call(
         "publish with a key", Subject.create_topic, lambda s: s.perform("publish", s.name, 1, idempotency_key=s.name),
         Subject.count_records, lambda s: (s.client.delete_topic(s.name), s.create_topic()), method="publish", rival=nothing,
+    ),
+    Call(
+        "publish with a key, refused", nothing, lambda s: s.perform("publish", s.name, 1, idempotency_key=s.name),
+        Subject.count_records, Subject.create_topic, method="publish", rival=nothing, is_exact=False,
     ),
     Call("publish_many", Subject.create_topic, lambda s: s.perform("publish_many", s.name, [stormo.NewRecord(1)]), Subject.count_records),
     Call("publish_later", Subject.create_topic, lambda s: s.perform("publish_later", s.name, 1, delay=3600, id="one"),

@@ -52,13 +52,13 @@ class Case(NamedTuple):
 class Http:
     """A driver that repeats a request with its `Idempotency-Key`, as the manual tells users of plain HTTP."""
 
-    def perform(self, method, args, _options, _keep=None):
+    def perform(self, method, args, options, _keep=None):
         if method == "connect":
             self._gateways = args[0]
         if method != "request":
             return {"gives": None}
         verb, path, body = args
-        headers = AUTHORIZATION | {"Idempotency-Key": uuid.uuid4().hex}
+        headers = AUTHORIZATION | {"Idempotency-Key": uuid.uuid4().hex} | options.get("headers", {})
         for gateway in [self._gateways[0], *self._gateways[1:] * 3]:
             with contextlib.suppress(httpx.TransportError):
                 status = httpx.request(verb, gateway + path, json=body, headers=headers, timeout=30, trust_env=False).status_code

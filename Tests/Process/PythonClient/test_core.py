@@ -95,6 +95,14 @@ def test_only_a_generated_key_lets_the_gateway_store_its_response_later():
     assert sent == [(True, "retries"), (True, "caller"), (False, "caller")]
 
 
+@pytest.mark.parametrize("key", [None, "mine"])
+def test_a_refusal_settles_a_lost_attempt_with_any_key(key):
+    script = Script(CUT, problem(412, "precondition_failed"))
+    with pytest.raises(stormo.Conflict):
+        script.put(if_absent=True, idempotency_key=key)
+    assert script.sent[1][1].headers["Idempotency-Scope"] == "caller"
+
+
 @pytest.mark.parametrize("loss", [CUT, problem(504, "outcome_unknown"), Response(502, None, b"<html>")])
 def test_a_write_without_a_key_is_repeated_only_while_nothing_can_have_happened(loss):
     script = Script(REFUSED, problem(503, "no_quorum"), loss, WRITTEN)

@@ -115,9 +115,8 @@ export class Attempts {
     if (this.#isRetry && isNamedId(this.key)) {
       return FAILED_CONDITIONS.includes(refusal.code ?? "") || refusal.code === "topic_not_found";
     }
-    // The gateway stores a refusal only for a generated key, and a transaction stores only its own.
-    const isStored = !(this.#isRetry || typeof this.#request.idempotencyKey === "string" || this.#request.path === "/txn");
-    return isStored || (refusal.code === "idempotency_key_reused" && !this.#isRetry);
+    // A gateway stores the refusal of every idempotency key, but a transaction stores only its own.
+    return !this.#isRetry && (this.#request.path !== "/txn" || refusal.code === "idempotency_key_reused");
   }
 
   /** Returns the error for a request that was interrupted. Closing the client does not settle a write that was sent. */

@@ -114,7 +114,7 @@ function idempotencyHeaders({ safety, idempotencyKey: key, keyPrefix }: Request)
   if (key !== undefined) {
     throw new TypeError(`idempotencyKey must be a string, false for no key, or undefined for a generated one; found ${key}`);
   }
-  // A generated key is never used after a response, so the gateway may store that response later, and stores refusals too.
+  // A generated key is never used after a response, so the gateway may store that response later.
   return { "Idempotency-Key": generateKey(keyPrefix), "Idempotency-Scope": "retries" };
 }
 
@@ -309,7 +309,7 @@ export class Session {
     for (let waitLeft = wait;;) {
       const gateway = attempts ? await this.#awaitTurn(attempts, signal) : this.#shared.gateways[0];
       if (attempts?.isUnknown && headers["Idempotency-Scope"] === "retries") {
-        headers = { ...headers, "Idempotency-Scope": "retried" };
+        headers = { ...headers, "Idempotency-Scope": "caller" };
         outgoing = { ...outgoing, headers };
       } else if (attempts?.needsFreshKey && headers["Idempotency-Scope"] === "retries") {
         attempts.key = generateKey(request.keyPrefix);

@@ -254,7 +254,7 @@ class Session:
                 if attempts:
                     index = yield from self._await_turn(attempts)
                     if attempts.is_unknown and headers.get("Idempotency-Scope") == "retries":
-                        headers = {**headers, "Idempotency-Scope": "retried"}
+                        headers = {**headers, "Idempotency-Scope": "caller"}
                     elif attempts.needs_fresh_key and headers.get("Idempotency-Scope") == "retries":
                         headers = headers | _idempotency_headers(None, request.key_prefix)
                         attempts.key = headers["Idempotency-Key"]
@@ -476,9 +476,8 @@ class Attempts:
             return False
         if self._is_retry and is_named_id(self.key):
             return refusal.code in FAILED_CONDITIONS or refusal.code == "topic_not_found"
-        # The gateway stores a refusal only for a generated key, and a transaction stores only its own.
-        is_stored = not (self._is_retry or isinstance(self._request.idempotency_key, str) or self._request.path == "/txn")
-        return is_stored or (refusal.code == "idempotency_key_reused" and not self._is_retry)
+        # A gateway stores the refusal of every idempotency key, but a transaction stores only its own.
+        return not self._is_retry and (self._request.path != "/txn" or refusal.code == "idempotency_key_reused")
 
     def _postpone(self, index: int, reason: str, earliest: float) -> None:
         self._reasons[index] = reason
@@ -521,7 +520,7 @@ def _patience(timeout: float, left: float) -> float:
 def _idempotency_headers(key: IdempotencyKey, prefix: str) -> dict[str, str]:
     """Any Idempotency-Scope tells a balancer not to repeat the request, which would hide a lost attempt from the client."""
     if key is None:
-        # A generated key is never used after a response, so the gateway may store that response later, and stores refusals too.
+        # A generated key is never used after a response, so the gateway may store that response later.
         return {"Idempotency-Key": prefix + os.urandom(16).hex(), "Idempotency-Scope": "retries"}
     if key is False:
         return {"Idempotency-Scope": "caller"}
