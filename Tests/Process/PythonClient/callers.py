@@ -169,7 +169,7 @@ class Seen:
         with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.gateway_port, kit.PATIENCE_SECONDS)) as connection:
             connection.request(self.method, self.target, self.body or None, self.headers)
             response = connection.getresponse()
-            headers = {name: value for name in ("Stormo-Time", "Stormo-Write-Ids", "Retry-After") if (value := response.getheader(name))}
+            headers = {name: value for name in ("Stormo-Time", "Retry-After") if (value := response.getheader(name))}
             return response.status, headers, response.read()
 
 

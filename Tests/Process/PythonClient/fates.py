@@ -111,8 +111,6 @@ class Lane:
         if self._gateway.exit_code is not None:
             self._gateway.start()
         kit.eventually(self._gateway.is_ready)
-        if case.call.is_named:
-            kit.eventually(lambda: kit.takes_named_ids(self._gateway.url) and kit.takes_named_ids(self._second))
         if case.package not in self._drivers:
             self._drivers[case.package] = self._make_driver(case.package)
         subject = Subject(f"s{uuid.uuid4().hex[:12]}", self._client, self._http, self._drivers[case.package])

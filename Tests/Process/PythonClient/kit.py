@@ -66,14 +66,9 @@ def unpack_release(folder):
 
 
 def write_id(url, kind):
-    """Returns an id of the kind `w1` or `w2`, or None while the gateway sends no time."""
-    cluster_time = httpx.get(f"{url}/health", trust_env=False).headers.get("Stormo-Time")
-    return cluster_time and f"{kind}.{cluster_time}.0.{uuid.uuid4().hex}"
-
-
-def takes_named_ids(url):
-    """A gateway does so only once it has heard that all nodes and gateways do."""
-    return httpx.get(f"{url}/health", trust_env=False).headers.get("Stormo-Write-Ids") == "w2"
+    """Returns an id of the kind `w1` or `w2`."""
+    cluster_time = httpx.get(f"{url}/health", trust_env=False).headers["Stormo-Time"]
+    return f"{kind}.{cluster_time}.0.{uuid.uuid4().hex}"
 
 
 class Process(launcher.Process):

@@ -274,12 +274,12 @@ def test_a_waiter_keeps_its_place():
 
 
 def timed(status, **members):
-    return Response(status, None, json.dumps(members).encode(), time="0" * 16, id_kinds=b"w2")
+    return Response(status, None, json.dumps(members).encode(), time="0" * 16)
 
 
 def knowing_the_time(*outcomes):
     script = Script(*outcomes)
-    script.session.write_ids.observe("0" * 16, b"w2", 0)
+    script.session.write_ids.observe("0" * 16, 0)
     return script
 
 
@@ -287,15 +287,13 @@ def kinds_of_ids(script):
     return [send.target.partition("=")[2][:2] or "key" for _, send in script.sent]
 
 
-def test_named_ids_are_offered_only_by_the_response_that_gave_the_time():
+def test_write_ids_need_a_recent_time():
     ids = knowing_the_time().session.write_ids
-    ids.observe(None, None, 1)
-    assert ids.make(1, is_named=True).startswith("w2.")
-    ids.observe("0" * 16, None, 2)
-    ids.observe(None, b"w2", 3)
-    assert (ids.can_name(3), ids.make(3, is_named=True), ids.make(3)[:3]) == (False, None, "w1.")
-    ids.observe("0" * 16, b"w2", 4)
-    assert [ids.can_name(now) for now in (4, 5 + _write_ids.TIME_AGE_MAX)] == [True, False]
+    ids.observe(None, 1)
+    assert [ids.make(1, is_named)[:3] for is_named in (False, True)] == ["w1.", "w2."]
+    assert [ids.can_name(now) for now in (4, 1 + _write_ids.TIME_AGE_MAX)] == [True, False]
+    ids.forget_time()
+    assert (ids.can_name(4), ids.make(4)) == (False, None)
 
 
 def test_a_declined_delayed_record_stays_at_its_gateway_and_the_next_ones_skip_their_first_attempt_for_a_second():

@@ -33,7 +33,6 @@ def connect(request, node_project):
 
 @pytest.fixture
 def proxy(cluster):
-    eventually(lambda: all(map(kit.takes_named_ids, cluster.urls)))
     with contextlib.closing(callers.ScriptedProxy(cluster.gateways[0])) as proxy:
         yield proxy
 
@@ -137,7 +136,6 @@ def forgetful(tmp_path_factory):
 def test_a_retry_that_is_older_than_the_grace_does_not_bring_a_collected_key_back(forgetful, kind, member, header):
     """The retry goes to the other gateway, because the first one still remembers the result."""
     first, second = (httpx.Client(base_url=url, headers=AUTHORIZATION, timeout=30, trust_env=False) for url in forgetful.urls)
-    eventually(lambda: all(kit.takes_named_ids(url) if kind == "w2" else kit.write_id(url, kind) for url in forgetful.urls))
 
     def write():
         write_id = kit.write_id(forgetful.urls[0], kind)

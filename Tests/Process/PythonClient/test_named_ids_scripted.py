@@ -17,11 +17,7 @@ LOST = None
 
 
 def success(**members):
-    return 200, {"Stormo-Time": TIME, "Stormo-Write-Ids": "w2"}, json.dumps(members).encode()
-
-
-def offering(kinds, response):
-    return response[0], {"Stormo-Time": TIME} | ({} if kinds is None else {"Stormo-Write-Ids": kinds}), response[2]
+    return 200, {"Stormo-Time": TIME}, json.dumps(members).encode()
 
 
 def entry(status, **members):
@@ -177,21 +173,7 @@ def test_the_id_of_an_unknown_outcome_is_passed_back_as_a_retry(client, proxy, o
         assert {name: value for name, value in seen.headers.items() if name.startswith(("If-", "Idempotency-"))} == conditions
 
 
-def test_a_gateway_that_offers_no_named_ids_gets_only_plain_ones(cold, proxy):
-    for one, response in [(PUT, WRITTEN), (DELETE, WRITTEN), (SWAP, WRITTEN), (LOCK, GRANTED), (LATER, SCHEDULED)]:
-        exchange(cold, proxy, call("get", "k"), offering(None, success(key="k", value=1, version="v")))
-        assert exchange(cold, proxy, one, offering(None, response))[1][0].endswith(" key")
-    assert exchange(cold, proxy, call("put", "k", 1), entry(200, version="v"))[1] == ["POST /kv/batch/write first=w1"]
-
-
-def test_the_latest_response_with_a_time_decides_on_named_ids(client, proxy):
-    for kinds, expected in [(None, "key"), ("w2", "first"), ("", "key"), ("w3 ,\tw2 , w4", "first"), ("w20,xw2", "key"), ("w1,w2", "first")]:
-        exchange(client, proxy, SWAP, offering(kinds, WRITTEN))
-        for _ in range(2):
-            assert exchange(client, proxy, SWAP, (200, {}, WRITTEN[2]))[1] == [f"POST /kv/cas {expected}"], kinds
-
-
-def test_a_refused_named_id_suspends_them_until_the_next_offer(client, proxy):
+def test_a_refused_named_id_suspends_them_until_a_response_has_the_time(client, proxy):
     assert exchange(client, proxy, SWAP, TOO_OLD, (200, {}, WRITTEN[2]))[1] == ["POST /kv/cas first", "POST /kv/cas key"]
     assert exchange(client, proxy, SWAP, WRITTEN)[1] == ["POST /kv/cas key"]
     assert exchange(client, proxy, SWAP, WRITTEN)[1] == ["POST /kv/cas first"]

@@ -11,7 +11,7 @@ const KEYS_PER_READ = 300;
 /** The version of a write that another one replaced at once. As `ifVersion` it matches no key. */
 const SUPERSEDED = "superseded";
 /** The causes of a 503 that stop a transaction, but perhaps not the write of one key. */
-const TRANSACTION_OBSTACLES = ["upgrade_required", "read_only", "contended"];
+const TRANSACTION_OBSTACLES = ["read_only", "contended"];
 /** Marks the key of an increment that was sent as a transaction. `POST /kv/increment` has separate keys, and would count it again. */
 const INCREMENT_KEY_PREFIX = "stormo-increment.";
 

@@ -389,7 +389,7 @@ export class Session {
     const result = interpret(response, streams);
     if (result.isSuccess || isProblem(result.document) || response.time) {
       this.#shared.hasConnected = true;
-      if (!response.stream) this.writeIds.observe(response.time, response.idKinds, now());
+      if (!response.stream) this.writeIds.observe(response.time, now());
     }
     return result;
   }

@@ -149,9 +149,7 @@ async function sendAlone(session: Session, request: Request, isRetryId = isWrite
 async function perform(session: Session, route: Route, entry: string, key: Call["key"], alone: Request): Promise<Document> {
   const began = now();
   const hasOwnKey = alone.idempotencyKey !== undefined && alone.idempotencyKey !== false;
-  if (hasOwnKey || (route.hasWriteId && (!session.sendsOnce || session.writeIds.areUnsupported(began)))) {
-    return await sendAlone(session, alone);
-  }
+  if (hasOwnKey || (route.hasWriteId && !session.sendsOnce)) return await sendAlone(session, alone);
   const seconds = session.timeLeft(began);
   const call = { entry, key, deadline: began + seconds, timeout: session.timeout };
   // A request ends at the earliest deadline of its calls, so only timeouts within a factor of two share one.
@@ -205,7 +203,7 @@ async function attempt(
   const target = writeId ? `${path}?first=${writeId}` : path;
   const outcome = await session.attempt(gateway, target, body, deadline, hasPriority, options);
   if (!(outcome instanceof Unsettled) || !writeId) return outcome;
-  if (refusesParameter(outcome.problem, "first")) session.writeIds.recordRefusal(now());
+  if (refusesParameter(outcome.problem, "first")) session.writeIds.forgetTime();
   if (!outcome.mayHaveApplied) {
     // A gateway also refuses an id that was too long on its way, which is no reason to wait.
     return outcome.problem.code === "unavailable" ? new Unsettled({ ...outcome, outage: undefined }) : outcome;
@@ -215,7 +213,7 @@ async function attempt(
   return remembered || new Unsettled({ ...outcome, retryId: writeId });
 }
 
-/** Returns nothing if the gateway is gone, has never seen the write id or is older than 0.5.0, or if the client is closed. */
+/** Returns nothing if the gateway is gone or has never seen the write id, or if the client is closed. */
 async function recall(
   session: Session,
   gateway: Gateway,

@@ -19,8 +19,6 @@ export interface Incoming {
   retryAfter?: string | null;
   /** The header Stormo-Time. */
   time?: string | null;
-  /** The header Stormo-Write-Ids. */
-  idKinds?: string | null;
   text: string;
   /** An event stream that is open. */
   stream?: Response;
@@ -72,8 +70,8 @@ export function fetchExchange(fetch: Fetch, gateway: string, outgoing: Outgoing,
     if (streams && response.ok && received.get("Content-Type")?.startsWith("text/event-stream")) {
       return { status, text: "", stream: response };
     }
-    const time = received.get("Stormo-Time"), idKinds = received.get("Stormo-Write-Ids");
-    return { status, retryAfter: received.get("Retry-After"), time, idKinds, text: await response.text() };
+    const time = received.get("Stormo-Time");
+    return { status, retryAfter: received.get("Retry-After"), time, text: await response.text() };
   }
   run().then(finish, (error) => finish(new Disconnection(error, true)));
   return { mayBeSent: true, abort: (reason) => controller.abort(reason) };
@@ -110,7 +108,7 @@ export function nodeDispatcher(): Dispatcher | undefined {
 export class DispatchedExchange implements Exchange {
   mayBeSent = false;
   readonly #finish: Finish;
-  readonly #incoming: Incoming = { status: 0, retryAfter: null, time: null, idKinds: null, text: "" };
+  readonly #incoming: Incoming = { status: 0, retryAfter: null, time: null, text: "" };
   readonly #chunks: Bytes[] = [];
   readonly #onSending: () => void;
   #abortRequest?: (reason: Error) => void;
@@ -150,7 +148,6 @@ export class DispatchedExchange implements Exchange {
     for (let at = 0; at < namesAndValues.length; at += 2) {
       const name = namesAndValues[at], value = namesAndValues[at + 1];
       if (isHeader(name, "stormo-time")) this.#incoming.time = value.toString("latin1");
-      else if (isHeader(name, "stormo-write-ids")) this.#incoming.idKinds = value.toString("latin1");
       else if (isHeader(name, "retry-after")) this.#incoming.retryAfter = value.toString("latin1");
     }
     return true;

@@ -3,7 +3,7 @@
 
 import type { Document } from "./json.ts";
 
-/** The seconds for which the cluster's time, or its absence, is relied on. */
+/** The seconds for which the cluster's time is relied on. */
 const TIME_AGE_MAX = 300;
 /** The seconds for which a subject gets no named id after one was of no use. */
 const SKIP_SECONDS = 1;
@@ -21,34 +21,25 @@ export function isNamedId(key: unknown): key is string {
   return isWriteId(key) && key.startsWith("w2.");
 }
 
-/** Whether the gateway cannot take the write id. Those before 0.4.0 take none, and those up to 0.7.0 no named one. */
+/** Whether the gateway cannot take the write id, whose time is too far from the cluster's. */
 export function refusesParameter({ errors }: Document, name: string): boolean {
   return Array.isArray(errors) && errors.some((error) => error?.field === name);
 }
 
-function offersNamedIds(idKinds: string | null | undefined): boolean {
-  return !!idKinds && (idKinds === "w2" || idKinds.split(",").some((word) => word.trim() === "w2"));
-}
-
 export class WriteIds {
-  #time?: string;
+  #time = "";
   #arrivedAt = -Infinity;
-  /** The header Stormo-Write-Ids that came with the time. */
-  #idKinds?: string | null;
   /** When each subject, such as a busy lock, gets named ids again. */
   readonly #skippedUntil = new Map<string | undefined, number>();
 
-  observe(time: string | null | undefined, idKinds: string | null | undefined, now: number): void {
-    if (!time && !this.isOutdated(now)) return;
-    this.#time = time ?? undefined;
-    this.#idKinds = idKinds;
+  observe(time: string | null | undefined, now: number): void {
+    if (!time) return;
+    this.#time = time;
     this.#arrivedAt = now;
   }
 
-  /** Suspends all ids until a response has the time again, and so tells which kinds its gateway takes. */
-  recordRefusal(now: number): void {
-    this.#time = undefined;
-    this.#arrivedAt = now;
+  forgetTime(): void {
+    this.#arrivedAt = -Infinity;
   }
 
   skip(subject: string, now: number): void {
@@ -57,21 +48,15 @@ export class WriteIds {
   }
 
   canName(now: number, subject?: string): boolean {
-    const hasTime = this.#time !== undefined && !this.isOutdated(now);
-    return hasTime && offersNamedIds(this.#idKinds) && now >= (this.#skippedUntil.get(subject) ?? now);
+    return !this.isOutdated(now) && now >= (this.#skippedUntil.get(subject) ?? now);
   }
 
   isOutdated(now: number): boolean {
     return now - this.#arrivedAt > TIME_AGE_MAX;
   }
 
-  areUnsupported(now: number): boolean {
-    return !this.#time && !this.isOutdated(now);
-  }
-
   make(now: number, isNamed = false): string | undefined {
-    if (!this.#time || this.isOutdated(now) || !/^[\da-f]{16}$/i.test(this.#time)) return undefined;
-    if (isNamed && !this.canName(now)) return undefined;
+    if (this.isOutdated(now) || !/^[\da-f]{16}$/i.test(this.#time)) return undefined;
     const age = Math.floor((now - this.#arrivedAt) * 1000);
     return `${isNamed ? "w2" : "w1"}.${this.#time}.${age}.${crypto.randomUUID().replaceAll("-", "")}`;
   }

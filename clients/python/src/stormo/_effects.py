@@ -66,8 +66,6 @@ class Response:
     stream: object = None
     # The header Stormo-Time.
     time: str | None = None
-    # The header Stormo-Write-Ids, which few calls need to decode.
-    id_kinds: bytes | None = None
 
 
 @dataclass(slots=True)

@@ -85,8 +85,7 @@ class ResponseReader:
     def response(self, connection: object) -> Response:
         if self.is_stream:
             return Response(self._status, None, b"", connection)
-        time, id_kinds = self._header(b"stormo-time"), self._headers.get(b"stormo-write-ids")
-        return Response(self._status, self._header(b"retry-after"), self.take_body(), None, time, id_kinds)
+        return Response(self._status, self._header(b"retry-after"), self.take_body(), None, self._header(b"stormo-time"))
 
     def _header(self, name: bytes) -> str | None:
         value = self._headers.get(name)

@@ -30,7 +30,7 @@ KEYS_PER_READ = 300
 # The version of a write that another one replaced at once. It matches no key, whereas `if_version=None` would match all.
 SUPERSEDED = "superseded"
 # The causes of a 503 that stop a transaction, but perhaps not the write of one key.
-TRANSACTION_OBSTACLES = ("upgrade_required", "read_only", "contended")
+TRANSACTION_OBSTACLES = ("read_only", "contended")
 # Marks the key of an increment that was sent as a transaction. `POST /kv/increment` has separate keys, and would count it again.
 INCREMENT_KEY_PREFIX = "stormo-increment."
 

@@ -341,7 +341,7 @@ class Session:
         if is_success or is_problem(document) or response.time:
             self._reach.has_connected = True
             if response.stream is None:
-                self.write_ids.observe(response.time, response.id_kinds, self.runtime.now())
+                self.write_ids.observe(response.time, self.runtime.now())
 
     def leave(self, gateway: str) -> None:
         """Makes the next request begin at another gateway than that of a `Reply`."""

@@ -171,8 +171,6 @@ def _perform(
     session: Session, route: Route, entry: bytes, key: str | bytes | None, alone: Callable[[], Request]
 ) -> Plan[Document]:
     now = session.runtime.now()
-    if route.has_write_id and session.write_ids.are_unsupported(now):
-        return (yield from session.call(alone()))
     seconds = session.time_left(now)
     call = Call(entry, key, now + seconds, session.timeout)
     # A request ends at the earliest deadline of its calls, so only timeouts within a factor of two share one.
@@ -220,7 +218,7 @@ def _attempt(
     if not isinstance(outcome, Unsettled) or not write_id:
         return outcome
     if refuses_parameter(outcome.problem, "first"):
-        session.write_ids.record_refusal(session.runtime.now())
+        session.write_ids.forget_time()
     if not outcome.may_have_applied:
         # A gateway also refuses an id that was too long on its way, which is no reason to wait.
         return replace(outcome, outage=None) if outcome.problem.get("code") == "unavailable" else outcome
@@ -234,7 +232,7 @@ def _attempt(
 def _recall(
     session: Session, gateway: int, target: str, body: bytes, deadline: float, has_priority: bool
 ) -> Plan[Document | None]:
-    """Returns None if the gateway is gone, has never seen the write id, or is older than 0.5.0."""
+    """Returns None if the gateway is gone, or has never seen the write id."""
     now, misses, failures = session.runtime.now, 0, 0
     until = deadline if session.has_one_gateway else now() + min(RECALL_MAX, (deadline - now()) / 3)
     while now() < until and misses < RECALL_MISSES_MAX:

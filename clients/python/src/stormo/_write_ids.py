@@ -9,7 +9,7 @@ import re
 
 from ._documents import Document
 
-# The seconds for which the cluster's time, or its absence, is relied on.
+# The seconds for which the cluster's time is relied on.
 TIME_AGE_MAX = 300.0
 # The seconds for which a subject gets no named id after one was of no use.
 SKIP_SECONDS = 1.0
@@ -29,29 +29,24 @@ def is_named_id(key: object) -> bool:
 
 
 def refuses_parameter(problem: Document, name: str) -> bool:
-    """Whether the gateway cannot take the write id. Those before 0.4.0 take none, and those up to 0.7.0 no named one."""
+    """Whether the gateway cannot take the write id, whose time is too far from the cluster's."""
     errors = problem.get("errors")
     return isinstance(errors, list) and any(isinstance(error, dict) and error.get("field") == name for error in errors)
 
 
-def _offers_named_ids(id_kinds: bytes | None) -> bool:
-    return id_kinds is not None and (id_kinds == b"w2" or any(word.strip() == b"w2" for word in id_kinds.split(b",")))
-
-
 class WriteIds:
     def __init__(self) -> None:
-        # The last `Stormo-Time`, its arrival and the `Stormo-Write-Ids` beside it, in one field so that threads see them match.
-        self._last: tuple[str | None, float, bytes | None] = (None, -math.inf, None)
+        # The last `Stormo-Time` and its arrival, in one field so that threads see them match.
+        self._last = ("", -math.inf)
         # When each subject, such as a busy lock, gets named ids again.
         self._skipped_until: dict[str | None, float] = {}
 
-    def observe(self, time: str | None, id_kinds: bytes | None, now: float) -> None:
-        if time or self.is_outdated(now):
-            self._last = (time, now, id_kinds)
+    def observe(self, time: str | None, now: float) -> None:
+        if time:
+            self._last = (time, now)
 
-    def record_refusal(self, now: float) -> None:
-        """Suspends all ids until a response has the time again, and so tells which kinds its gateway takes."""
-        self._last = (None, now, None)
+    def forget_time(self) -> None:
+        self._last = ("", -math.inf)
 
     def skip(self, subject: str, now: float) -> None:
         if len(self._skipped_until) >= SKIPPED_MAX:
@@ -59,20 +54,13 @@ class WriteIds:
         self._skipped_until[subject] = now + SKIP_SECONDS
 
     def can_name(self, now: float, subject: str | None = None) -> bool:
-        time, arrived_at, id_kinds = self._last
-        has_time = time is not None and now - arrived_at <= TIME_AGE_MAX
-        return has_time and _offers_named_ids(id_kinds) and now >= self._skipped_until.get(subject, now)
+        return not self.is_outdated(now) and now >= self._skipped_until.get(subject, now)
 
     def is_outdated(self, now: float) -> bool:
         return now - self._last[1] > TIME_AGE_MAX
 
-    def are_unsupported(self, now: float) -> bool:
-        return self._last[0] is None and not self.is_outdated(now)
-
     def make(self, now: float, is_named: bool = False) -> str | None:
-        time, arrived_at, id_kinds = self._last
-        if time is None or now - arrived_at > TIME_AGE_MAX or not _TIME.fullmatch(time):
-            return None
-        if is_named and not _offers_named_ids(id_kinds):
+        time, arrived_at = self._last
+        if now - arrived_at > TIME_AGE_MAX or not _TIME.fullmatch(time):
             return None
         return f"{'w2' if is_named else 'w1'}.{time}.{max(0, int((now - arrived_at) * 1000))}.{os.urandom(16).hex()}"
