@@ -251,32 +251,11 @@ def values_1m(server):
 
 
 def convert(server, store, start):
-    """Times the conversion from the cluster's start: under gets and puts for --convert-seconds, and then without load."""
-    server.record("conversion, s until ready", time.monotonic() - start)
-    runs, peak_bytes, load_end = [], store.key_file_bytes(), time.monotonic() + options.convert_seconds
-    nodes = store.complete_statistics()
-    if "storage_converting" not in nodes[0]:
-        raise NoReport("the program has no statistic storage_converting")
-    while converting := [node for node in nodes if node["storage_converting"]]:
-        percent = min(node["storage_conversion_percent"] for node in converting)
-        progress(f"  {percent} % converted")
-        if time.monotonic() < load_end:
-            runs.append(store.bench("kv mixed", 32, 3))
-        elif time.monotonic() < load_end + options.load_seconds:
-            time.sleep(2)
-        else:
-            break
-        nodes, peak_bytes = store.complete_statistics(), max(peak_bytes, store.key_file_bytes())
-    seconds = time.monotonic() - start
-    server.record("conversion, s", f"unfinished: {percent} % after {number(seconds)}" if converting else seconds)
-    server.record("conversion, s under load", sum(run["seconds"] for run in runs))
-    if runs:
-        server.record("conversion, gets and puts per second", statistics.fmean(run["per_second"] for run in runs))
-        server.record("conversion, longest request ms", max(run["max_us"] for run in runs) / 1000)
+    """A node converts its keys before it is ready."""
+    server.record("conversion, s", time.monotonic() - start)
     server.record("conversion, peak MiB", store.peak_mib())
-    server.record("conversion, peak MiB on disk", peak_bytes / MIB)
     # A get of a missing key is an error, so this samples the converted keys.
-    server.record_errors("conversion", *runs, store.bench("kv get", 32, 1, "--no-fill"), always=True)
+    server.record_errors("conversion", store.bench("kv get", 32, 1, "--no-fill"), always=True)
     store.remember_load()
 
 
@@ -457,8 +436,7 @@ def parse_options():
         ("--put-seconds", 120, "length of `puts`, after a quarter of it as warm-up"),
         ("--read-seconds", 2, "length of a run of gets or scans"),
         ("--overwrite-seconds", 60, "length of `space`"),
-        ("--load-seconds", 1800, "time limit for loading one cluster, and for a conversion without load"),
-        ("--convert-seconds", 300, "longest load during the conversion"),
+        ("--load-seconds", 1800, "time limit for loading one cluster"),
         ("--bench-seconds", 2, "length of a run of `bench`"),
         ("--rounds", 3, "runs of each program at each workload of `bench`"),
     ]:

@@ -108,7 +108,9 @@ package final class StormoNode: ServiceLifecycle.Service {
     /// On the event loop: opens the storage and makes the driver.
     private func prepare(on eventLoop: any EventLoop, relay: DurableRelay, salvage: Bool) throws -> Setup {
         do throws(StorageOpenError) {
-            let storage = try StorageEngine.open(configuration: configuration.storage, salvage: salvage) {
+            let storage = try StorageEngine.open(configuration: configuration.storage, salvage: salvage) { percent in
+                logger.info("\(configuration.name) converts the keys of an earlier release: \(percent) % done")
+            } onDurable: {
                 relay.durable($0)
             }
             if let version = StoredProtocolVersion.advance(in: storage) {

@@ -67,7 +67,7 @@ package struct StorageConfiguration: Sendable, Hashable {
     /// way.
     package var closeWaitMsMax = 30_000
 
-    /// For reading the copy of a stopped node: no run is written, and scans leave out what damaged blocks may hold.
+    /// For reading the copy of a stopped node: only a conversion writes runs, and it and scans leave out what damaged blocks may hold.
     package var isOffline = false
     /// Only tests can set it.
     var mutation: StorageMutation?

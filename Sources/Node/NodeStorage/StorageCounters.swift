@@ -32,13 +32,13 @@ final class StorageCounters: Sendable {
     let sqliteBytes = Atomic<UInt64>(0)
     /// Bytes of the free pages in it.
     let sqliteFreeBytes = Atomic<UInt64>(0)
-    /// Bytes of runs and large values that flushes and the conversion wrote.
+    /// Bytes of runs and large values that flushes wrote.
     let flushedKeyBytes = Atomic<UInt64>(0)
     let merges = Atomic<UInt64>(0)
     /// Bytes that merges wrote.
     let mergedBytes = Atomic<UInt64>(0)
     let mergeNs = Atomic<UInt64>(0)
-    /// Merges, deallocations and steps of the conversion that failed, and merges that found no room.
+    /// Merges and deallocations that failed, and merges that found no room.
     let mergeFailures = Atomic<UInt64>(0)
     let rangesRepaired = Atomic<UInt64>(0)
 

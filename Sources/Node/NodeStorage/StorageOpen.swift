@@ -26,10 +26,10 @@ extension StorageEngine {
     ///
     /// `onDurable` is called on a thread of the storage with the last durable entry, in order; it may repeat a number,
     /// which says that there is other news for `commit()`. It must not block. `journalDisk` stands in for the files of
-    /// the journal in tests.
+    /// the journal in tests. `onConversion` gets the percentage of the keys of schema 4 that are converted.
     package static func open(
         configuration: StorageConfiguration, salvage: Bool = false, journalDisk: (any JournalDisk)? = nil,
-        onDurable: @escaping @Sendable (JournalSequence) -> Void
+        onConversion: (Int) -> Void = { _ in }, onDurable: @escaping @Sendable (JournalSequence) -> Void
     ) throws(StorageOpenError) -> StorageEngine {
         let configuration = try configuration.validated()
         do throws(DiskError) {
@@ -47,7 +47,9 @@ extension StorageEngine {
             let seed = salvage ? try Salvage.putAside(configuration) : nil
             let disk = if let journalDisk { journalDisk } else { try files(configuration) }
             return try StorageEngine(
-                recover(configuration, lock: lock, disk: disk, seed: seed, onDurable: onDurable))
+                recover(
+                    configuration, lock: lock, disk: disk, seed: seed, onConversion: onConversion, onDurable: onDurable)
+            )
         } catch {
             lock.release()
             throw error
@@ -65,7 +67,7 @@ extension StorageEngine {
 
     private static func recover(
         _ configuration: StorageConfiguration, lock: DirectoryLock, disk: any JournalDisk, seed: DatabaseSeed?,
-        onDurable: @escaping @Sendable (JournalSequence) -> Void
+        onConversion: (Int) -> Void, onDurable: @escaping @Sendable (JournalSequence) -> Void
     ) throws(StorageOpenError) -> StorageParts {
         let directory = configuration.directory
         let path = directory + "/state.sqlite"
@@ -112,6 +114,7 @@ extension StorageEngine {
                 "the journal ends with use \(journal.lastUse), before use \(max(keysUse, logsUse)) that was flushed")
         }
         try StorageOpenError.fromDisk(runs.removeUnlistedFiles)
+        try Conversion.finish(runs, configuration, damage: damage, onProgress: onConversion)
         let recovered = try StorageOpenError.fromSQLite { () throws(SQLiteError) in
             try recovery.recoveredLogs(reader.index)
         }

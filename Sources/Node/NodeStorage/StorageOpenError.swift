@@ -1,6 +1,6 @@
 import Wire
 
-/// Why a data directory could not be opened. Nothing in it was changed.
+/// Why a data directory could not be opened. Nothing in it was lost.
 package enum StorageOpenError: Error, Hashable, Sendable, CustomStringConvertible {
     /// A setting makes no sense.
     case configuration(String)
@@ -18,6 +18,8 @@ package enum StorageOpenError: Error, Hashable, Sendable, CustomStringConvertibl
     case identityLost(String)
     /// The disk failed, or there is no room or no permission.
     case disk(DiskError)
+    /// The disk has no room for the keys of schema 4 as runs. The next start goes on where this one has ended.
+    case conversionNeedsSpace(directory: String, missingBytes: Int)
     /// SQLite could not open or read its file.
     case database(String)
     /// The operating system gave no thread.
@@ -75,6 +77,9 @@ package enum StorageOpenError: Error, Hashable, Sendable, CustomStringConvertibl
             "stored data is damaged beyond what the node can go on from: \(what); put the directory aside and start with "
                 + "an empty one, as a replacement of this node"
         case .disk(let error): "the data directory cannot be used: \(error)"
+        case .conversionNeedsSpace(let directory, let bytes):
+            "the keys in \(directory) must be converted from the format of release 0.1.0 or 0.2.0, and the disk has too little room; "
+                + "nothing is lost: free \((bytes >> 20) + 1) MiB more, and start again"
         case .database(let what): "the database cannot be used: \(what)"
         case .thread(let code): "no thread for the storage: error \(code); raise the limit of threads"
         }

@@ -23,10 +23,9 @@ extension StorageEngine {
         cache.prefetch(tokens)
     }
 
-    /// Keys of users with a value here, expired ones until they are dropped; nil until the replayed and the unconverted
+    /// Keys of users with a value here, expired ones until they are dropped; nil until the replayed
     /// keys are flushed. It is an estimate while many keys are written.
     var valueCount: UInt64? {
-        guard flushedKeys.legacy == nil else { return nil }
         var count = flushedKeys.tally.values
         for memtable in keyLane.frozen + [keyLane.active] where memtable.generation > flushedKeys.generation {
             guard let change = memtable.valueChange else { return nil }

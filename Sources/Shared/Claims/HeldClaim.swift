@@ -82,7 +82,8 @@ package struct HeldClaim: Sendable {
     /// - Parameters:
     ///   - hasApplied: whether one of its writes is known to have taken effect.
     ///   - settledMs: the time after which none of them does.
-    package func close(after outcome: Outcome, hasApplied: Bool, settledMs: UInt64) -> (change: Change, report: Report) {
+    package func close(after outcome: Outcome, hasApplied: Bool, settledMs: UInt64) -> (change: Change, report: Report)
+    {
         // The next attempt waits only for the writes that were sent.
         var released = claim
         released.settledMs = ClaimMutation.releaseForgetsWrites.isOn ? 0 : settledMs

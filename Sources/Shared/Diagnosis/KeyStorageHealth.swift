@@ -12,7 +12,7 @@ package struct KeyStorageHealth {
     private static let deadBytesMin: UInt64 = 1 << 30
 
     private(set) var problems: [Problem] = []
-    /// Conversions and compactions in progress, which need no action.
+    /// Compactions in progress, which need no action.
     package private(set) var notes: [String] = []
     /// The totals of all nodes that report runs; nil if none does.
     package private(set) var summary: String?
@@ -26,9 +26,7 @@ package struct KeyStorageHealth {
         guard !nodes.isEmpty else { return }
         for (member, statistics) in nodes {
             let isFailing = checkFailures(at: labels[member.id], statistics)
-            if statistics[.storageConverting] == 1 {
-                checkConversion(at: labels[member.id], statistics)
-            } else if !isFailing {
+            if !isFailing {
                 checkMerges(at: labels[member.id], statistics)
                 checkDeadSpace(of: member, label: labels[member.id], statistics)
             }
@@ -70,17 +68,6 @@ package struct KeyStorageHealth {
             return false
         }
         return true
-    }
-
-    private mutating func checkConversion(at node: String, _ statistics: NodeStatistics) {
-        let percent = statistics[.storageConversionPercent] ?? 0
-        guard let missing = statistics[.storageConversionMissingBytes], missing > 0 else {
-            return notes.append("\(node) is converting its keys to the new storage format: \(percent) % done")
-        }
-        problems.append(
-            Problem(
-                .conversionNeedsSpace, "the conversion of \(node)'s keys waits for disk space at \(percent) %",
-                fix: "free \(Text.size(bytes: missing)) on its disk; the conversion then resumes by itself"))
     }
 
     private mutating func checkMerges(at node: String, _ statistics: NodeStatistics) {

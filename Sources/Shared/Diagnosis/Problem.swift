@@ -48,7 +48,6 @@ package struct Problem: Encodable, Sendable, Hashable {
         case scheduledOverdue = "scheduled_overdue"
         case mergesBehind = "merges_behind"
         case deadSpace = "dead_space"
-        case conversionNeedsSpace = "conversion_needs_space"
         case backupFailing = "backup_failing"
         /// Only `stormo doctor` looks for it.
         case applicationStopped = "application_stopped"

@@ -60,6 +60,11 @@ final class CrashHistory {
             let registers = Self.keys.shuffled(using: &dice).dropFirst(50).map { ($0, randomState()) }
             try directory.makeLegacy(registers)
             recovered.registers = Dictionary(uniqueKeysWithValues: registers)
+            if chance(2) {
+                let newer = Self.keys.shuffled(using: &dice).prefix(80).map { ($0, chance(2) ? .empty : randomState()) }
+                try directory.writeAboveLegacy(newer)
+                for (key, state) in newer { recovered.registers[key] = state == .empty ? nil : state }
+            }
         }
         let disk = try CrashingFileSystem(directory, seed: dice.next())
         defer { disk.unmount() }
@@ -70,7 +75,9 @@ final class CrashHistory {
                 faults.failureOdds = chance(3) ? 150 : .max
                 faults.freeBytes = chance(8) ? pick(0..<300_000) : nil
             }
-            do { try live(on: disk) } catch StorageOpenError.disk, StorageOpenError.database, StoreError.io {}
+            do { try live(on: disk) } catch StorageOpenError.disk, StorageOpenError.database,
+                StorageOpenError.conversionNeedsSpace, StoreError.io
+            {}
             // A killed process leaves its unsynced writes to the next one.
             if !chance(4) || disk.faults.withLock(\.hasFailedSync) { try disk.losePower() }
         }
@@ -127,12 +134,11 @@ final class CrashHistory {
         try require(test.engine.damage == nil, "the finding \(test.engine.damage ?? "")")
     }
 
-    /// With one bad sector and no other fault, repair, conversion and compaction end, the count is exact, and no file is left over.
+    /// With one bad sector and no other fault, repair and compaction end, the count is exact, and no file is left over.
     private func finish(on disk: CrashingFileSystem) throws {
         let test = try open()
         defer { try? test.engine.close() }
         try recover(test)
-        test.until { test.engine.statistics[storage: "converting"] == 0 || test.engine.damage != nil }
         try require(!test.engine.hasDamagedRanges, "the finding of a damaged run")
         test.drain()
         if spoilSector(on: disk, test) { try test.scrub() }
@@ -141,14 +147,14 @@ final class CrashHistory {
         try require(try content(of: test).registers == model.registers, "the compacted content")
         let values = model.registers.count { !$0.key.isSystem && $0.value.hasValue }
         try require(test.engine.valueCount == UInt64(values), "the number of keys")
-        try require(!exists(LegacyRegisters.path(in: directory.path)), "the end of the conversion")
+        try require(!exists(RegisterTable.path(in: directory.path)), "the end of the conversion")
     }
 
-    /// Returns false if there is no run to spoil. A repair drops hints and cannot run during a conversion, so both are spared.
+    /// Returns false if there is no run to spoil. A repair drops hints, so they are spared.
     private func spoilSector(on disk: CrashingFileSystem, _ test: TestEngine) -> Bool {
         let snapshot = test.engine.flushedKeys
         let ranges = snapshot.trees.keys.ranges.filter { $0.lower.first ?? 0 > 0 } + snapshot.trees.digests.ranges
-        guard snapshot.legacy == nil, let run = ranges.flatMap(\.runs).randomElement(using: &dice) else { return false }
+        guard let run = ranges.flatMap(\.runs).randomElement(using: &dice) else { return false }
         disk.spoil(run.extent, at: pick(0..<run.extent.bytes))
         return true
     }

@@ -29,4 +29,16 @@ extension TemporaryDirectory {
         }
         try database.execute("COMMIT")
     }
+
+    /// Leaves such a directory as a release up to 0.8.0 did that served during the conversion: with newer states in its runs.
+    func writeAboveLegacy(_ registers: [(Key, RegisterState)]) throws {
+        let (configuration, damage) = (StorageConfiguration(directory: path), DatabaseDamage())
+        try StorageSchema.open(configuration, seed: DatabaseSeed(), isInUse: true, damage: damage).close()
+        let store = try RunStore(configuration, damage: damage)
+        defer { store.close() }
+        var memtable = Memtable(generation: 0)
+        for (key, state) in registers { memtable.update(key, state) }
+        memtable.sort()
+        try store.edit { edit, writer throws(StoreError) in try MemtableFlush.write(memtable, to: &edit, &writer) }
+    }
 }

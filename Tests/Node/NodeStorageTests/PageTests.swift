@@ -114,28 +114,6 @@ import Wire
         #expect(try damage(foreign, "foreign").contains { $0.contains("not a database of stormo") })
     }
 
-    @Test func aDamagedStateOfOneKeyIsRepairedByWritingItAgain() throws {
-        let directory = TemporaryDirectory()
-        try TestEngine(directory).engine.close()
-        try directory.makeLegacy((0..<Self.keys).map { (Key("key number \($0)"), state(1, "old")) })
-        let database = try SQLiteDatabase(path: directory.path + "/state.sqlite", cacheBytes: 1 << 20)
-        try database.execute(
-            "UPDATE registers SET state = CAST(x'00' || state AS BLOB) WHERE key = CAST('key number 7' AS BLOB)")
-        database.close()
-        let test = try TestEngine(directory)
-        let key = Key("key number 7")
-        #expect(throws: StoreError.self) { _ = try test.engine.register(key) }
-        #expect(test.engine.damage == nil)
-        test.apply(.register(key, state(2, "new")))
-        test.drain()
-        #expect(try test.engine.register(key) == state(2, "new"))
-        #expect(try test.keys("key", limit: 10_000).count == Self.keys)
-        try test.engine.close()
-        let again = try TestEngine(directory)
-        #expect(try again.engine.register(key) == state(2, "new"))
-        try again.engine.close()
-    }
-
     private func execute(_ sql: String, in path: String) throws {
         var connection: OpaquePointer?
         defer { sqlite3_close(connection) }

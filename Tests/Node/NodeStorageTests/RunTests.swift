@@ -184,33 +184,4 @@ import Wire
         test.compact()
         #expect(test.engine.statistics[storage: "merge_failures_total"] == 1)
     }
-
-    @Test func `unconverted keys are salvaged beside a damaged index of topics`() throws {
-        try open().engine.close()
-        try directory.makeLegacy((0..<100).map { (key($0), value($0, 0)) })
-        let database = try SQLiteDatabase(path: directory.path + "/state.sqlite", cacheBytes: 1 << 20)
-        let page = try #require(try database.number("SELECT rootpage FROM sqlite_schema WHERE name = 'batches'"))
-        database.close()
-        try flip(database.path, at: Int(page) * PageChecks.pageBytes - 100)
-        #expect(throws: StorageOpenError.self) { try open() }
-        #expect(try open { $0.isOffline = true }.keys().count == 100)
-    }
-
-    @Test func `a conversion waits for room while the node serves`() throws {
-        try open().engine.close()
-        try directory.makeLegacy((0..<3_000).map { (key($0), value($0, 0, bytes: 1_000)) })
-        let disk = try CrashingFileSystem(directory)
-        defer { disk.unmount() }
-        disk.faults.withLock { $0.freeBytes = 2 << 20 }
-        let test = try TestEngine(directory) { ($0.reserveBytesMax, $0.memtableBytesMax) = (256 << 10, 256 << 10) }
-        test.until { test.engine.statistics[storage: "conversion_missing_bytes"] > 1 << 20 }
-        test.apply(.forget(key(0)))
-        flush([1], round: 1, test)
-        for isConverted in [false, true] {
-            #expect(try test.keys(limit: 2) == ["k10001", "k10002"] && test.engine.register(key(1)) == value(1, 1))
-            #expect(test.engine.readOnlyReason == nil && (test.engine.valueCount != nil) == isConverted)
-            disk.faults.withLock { $0.freeBytes = nil }
-            test.until { test.engine.valueCount == 2_999 && !exists(LegacyRegisters.path(in: directory.path)) }
-        }
-    }
 }

@@ -31,11 +31,9 @@ import Wire
         #expect(CompactionReport(nodes: [node]).lines.last?.contains(words) == true)
     }
 
-    @Test func `older and converting nodes cannot compact`() {
-        var (older, converting) = (CompactionReport.Node(name: "n1"), CompactionReport.Node(name: "n2"))
+    @Test func `an older node cannot compact`() {
+        var older = CompactionReport.Node(name: "n1")
         older.begin(NodeStatistics(items: []))
-        converting.begin(statistics(["storage_converting": 1, "storage_conversion_percent": 40]))
         #expect(older.error?.contains("older version") == true)
-        #expect(converting.error?.contains("converting its keys (40 % done)") == true)
     }
 }

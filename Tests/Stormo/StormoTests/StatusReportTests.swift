@@ -76,19 +76,6 @@ import Wire
         #expect(scene.report.problems.map(\.kind) == [.writesSlowed])
     }
 
-    @Test func `a conversion is a note, and a problem only while it waits for space`() {
-        var scene = Scene()
-        scene.statistics[1] = ["storage_runs": 1, "storage_converting": 0, "storage_conversion_percent": 0]
-        scene.statistics[2] = [
-            "storage_runs": 20, "storage_range_runs_max": 20, "storage_converting": 1, "storage_conversion_percent": 40,
-        ]
-        #expect(scene.report.problems.isEmpty)
-        #expect(scene.report.notes == ["n2 is converting its keys to the new storage format: 40 % done"])
-        #expect(scene.report.nodes.map(\.conversionPercent) == [nil, 40, nil])
-        scene.statistics[2]?["storage_conversion_missing_bytes"] = 1 << 30
-        #expect(scene.report.problems.map(\.kind) == [.conversionNeedsSpace])
-    }
-
     @Test func `doctor sums up the runs, and warns of late merges and much dead space`() {
         var scene = Scene()
         func storage() -> DoctorReport.Check? { DoctorReport(scene.answers, [:]).checks.first { $0.name == "storage" } }

@@ -1,130 +1,89 @@
 import NodeCore
 import Wire
 
-/// A connection to `LegacyRegisters`.
-struct RegisterReader: Sendable {
+/// The database of schema 4, which kept registers in a table. Only `Conversion` reads it, in the order of its rows.
+struct RegisterTable {
+    struct Entry {
+        let row: Int64
+        let key: Key
+        /// A failure if the state is damaged.
+        let state: Result<RegisterState, StoreError>
+    }
+
+    static let fileName = "state.sqlite.v4"
+
+    let bytes: Int
+    /// 0 for a salvage, which must not depend on the last page.
+    let lastRow: Int64
     private let database: SQLiteDatabase
-    private let one: SQLiteStatement
-    private let range: SQLiteStatement
-    private let open: SQLiteStatement
-    private let rangeDown: SQLiteStatement
-    private let openDown: SQLiteStatement
-    private let tokens: SQLiteStatement
-    private let stored: SQLiteStatement
+    private let rows: SQLiteStatement
 
-    /// Prepares the statements.
-    init(_ database: SQLiteDatabase) throws(SQLiteError) {
-        self.database = database
-        one = try database.prepare("SELECT state FROM registers WHERE key = ?1")
-        range = try database.prepare("SELECT key, state FROM registers WHERE key >= ?1 AND key < ?2 ORDER BY key")
-        open = try database.prepare("SELECT key, state FROM registers WHERE key >= ?1 ORDER BY key")
-        rangeDown = try database.prepare(
-            "SELECT key, state FROM registers WHERE key >= ?1 AND key < ?2 ORDER BY key DESC")
-        openDown = try database.prepare("SELECT key, state FROM registers WHERE key >= ?1 ORDER BY key DESC")
-        stored = try database.prepare("SELECT key, state, id FROM registers WHERE id > ?1 ORDER BY id")
-        // The join's order is given: SQLite would weigh it by statistics that it does not have.
-        tokens = try database.prepare(
-            """
-            SELECT key, state FROM tokens CROSS JOIN registers USING (id) WHERE token BETWEEN ?1 AND ?2
-            ORDER BY token, key
-            """)
-    }
+    static func path(in directory: String) -> String { directory + "/" + fileName }
 
-    /// A key's state; nil when the table does not have it. Throws `corrupt` when it is damaged.
-    func state(_ key: Key) throws(StoreError) -> RegisterState? {
+    init(_ configuration: StorageConfiguration, damage: DatabaseDamage) throws(StorageOpenError) {
+        let aside = Self.path(in: configuration.directory)
+        // See `SchemaMigration.prepareReadingInPlace`.
+        let isInPlace = configuration.isOffline && (try? PosixDirectory.exists(aside)) == false
+        let path = isInPlace ? configuration.directory + "/state.sqlite" : aside
+        try DatabaseFiles.check(path, isInUse: true)
         do throws(SQLiteError) {
-            one.bind(1, key.bytes)
-            guard try one.step() else { return nil }
-        } catch { throw error.storeError }
-        defer { one.reset() }
-        return try RegisterRow.decode(one.view(0), key: key, path: database.path)
+            let database = try SQLiteDatabase(
+                path: path, cacheBytes: configuration.sqliteCacheBytes / 8, damage: damage, access: .immutable)
+            self.database = database
+            bytes = try DatabaseSize(of: database).bytes
+            lastRow = configuration.isOffline ? 0 : try database.number("SELECT max(id) FROM registers") ?? 0
+            rows = try database.prepare("SELECT id, key, state FROM registers WHERE id >= ?1 ORDER BY id")
+        } catch { throw error.openError }
     }
 
-    /// Walks the keys of a span.
-    func cursor(of span: WalkSpan) throws(StoreError) -> RegisterCursor {
-        switch span {
-        case .keys(let lower, let upper, let isDescending):
-            try cursor(from: lower, below: upper, isDescending: isDescending)
-        case .tokens(let places): try cursor(of: places)
+    /// Makes `next` begin at this row, or at the first one after it.
+    func seek(to row: Int64) {
+        rows.reset()
+        rows.bind(1, row)
+    }
+
+    /// Nil at the end. Throws `corrupt` at a damaged page, after which `seek` must be called.
+    func next() throws(StoreError) -> Entry? {
+        do throws(SQLiteError) { guard try rows.step() else { return nil } } catch { throw error.storeError }
+        let key = Key(rows.bytes(1))
+        return Entry(row: rows.int64(0), key: key, state: Result { () throws(StoreError) in try state(of: key) })
+    }
+
+    /// Returns where the table can be read again after a damaged page that follows `row`, or nil if nowhere. The numbers of rows have gaps of any
+    /// size, so it doubles its steps and then halves them.
+    /// A step can pass over intact rows into the next damaged page.
+    func readableRow(after row: Int64) throws(StoreError) -> Int64? {
+        var (damaged, step) = (row + 1, Int64(1))
+        while try !isReadable(damaged + step) {
+            damaged += step
+            guard step < (.max - damaged) / 2 else { return nil }
+            step *= 2
         }
+        var readable = damaged + step
+        while readable - damaged > 1 {
+            let middle = damaged + (readable - damaged) / 2
+            if try isReadable(middle) { readable = middle } else { damaged = middle }
+        }
+        return readable
     }
 
-    /// Walks the rows in the order in which they are stored, which reads the file about sequentially.
-    func cursor(afterRow row: Int64) throws(StoreError) -> RegisterCursor {
-        stored.reset()
-        stored.bind(1, row)
-        return try cursor(stored)
+    func close() {
+        rows.reset()
+        database.close()
     }
 
-    /// Walks the keys from `lower` on that are below `upper`, from the last to the first when `isDescending`.
-    private func cursor(
-        from lower: [UInt8], below upper: [UInt8]?, isDescending: Bool
-    ) throws(StoreError) -> RegisterCursor {
-        let statement =
-            switch (upper == nil, isDescending) {
-            case (true, false): open
-            case (true, true): openDown
-            case (false, false): range
-            case (false, true): rangeDown
-            }
-        statement.reset()
-        statement.bind(1, lower)
-        if let upper { statement.bind(2, upper) }
-        return try cursor(statement)
+    private func isReadable(_ row: Int64) throws(StoreError) -> Bool {
+        seek(to: row)
+        do throws(StoreError) { _ = try next() } catch {
+            guard case .corrupt = error else { throw error }
+            return false
+        }
+        return true
     }
 
-    /// Walks the keys whose tokens have their places in a range, in the order of `TokenCursor`.
-    private func cursor(of tokenRange: ClosedRange<Int64>) throws(StoreError) -> RegisterCursor {
-        tokens.reset()
-        tokens.bind(1, tokenRange.lowerBound)
-        tokens.bind(2, tokenRange.upperBound)
-        return try cursor(tokens)
-    }
-
-    private func cursor(_ statement: SQLiteStatement) throws(StoreError) -> RegisterCursor {
-        var cursor = RegisterCursor(statement: statement, path: database.path)
-        try cursor.advance()
-        return cursor
-    }
-}
-
-/// A walk over registers in SQLite, in one of their orders. One at a time; `end` it.
-struct RegisterCursor {
-    private let statement: SQLiteStatement
-    private let path: String
-    /// The key it stands at; nil at the end.
-    private(set) var current: Key?
-
-    fileprivate init(statement: SQLiteStatement, path: String) {
-        self.statement = statement
-        self.path = path
-    }
-
-    /// Goes to the next key.
-    mutating func advance() throws(StoreError) {
-        do throws(SQLiteError) {
-            current = try statement.step() ? Key(statement.bytes(0)) : nil
-        } catch { throw error.storeError }
-    }
-
-    /// The state of the key it stands at. Throws `corrupt` when it is damaged.
-    func state() throws(StoreError) -> RegisterState {
-        guard let current else { return .empty }
-        return try RegisterRow.decode(statement.view(1), key: current, path: path)
-    }
-
-    /// The id of the row it stands at, in a walk of `cursor(afterRow:)`.
-    var row: Int64 { statement.int64(2) }
-
-    /// Leaves the keys that are left.
-    func end() { statement.reset() }
-}
-
-/// The form of a register's state in the table.
-private enum RegisterRow {
-    static func decode(_ bytes: UnsafeRawBufferPointer, key: Key, path: String) throws(StoreError) -> RegisterState {
-        guard let content = Sealed.open(bytes, seed: key.token) else {
-            throw .corrupt("\(path): the state of key \"\(key)\" fails its checksum", key: key)
+    private func state(of key: Key) throws(StoreError) -> RegisterState {
+        guard let content = Sealed.open(rows.view(2), seed: key.token) else {
+            throw .corrupt("\(database.path): the state of key \"\(key)\" fails its checksum", key: key)
         }
         var reader = ByteReader(content)
         do throws(WireError) {
@@ -132,7 +91,7 @@ private enum RegisterRow {
             try reader.end(of: "register state")
             return state
         } catch {
-            throw .corrupt("\(path): the state of key \"\(key)\" cannot be read: \(error)", key: key)
+            throw .corrupt("\(database.path): the state of key \"\(key)\" cannot be read: \(error)", key: key)
         }
     }
 }

@@ -1,5 +1,5 @@
 /// Takes a directory from schema 4 to 5 at the start. It copies the small tables into a new database and keeps the old one as
-/// `LegacyRegisters`, because dropping the registers from it would write every page.
+/// `RegisterTable`, because dropping the registers from it would write every page.
 ///
 /// Until the first of two renamings the directory is one of schema 4, and the next start begins again. After it the next start
 /// only makes the second.
@@ -31,7 +31,7 @@ enum SchemaMigration {
             // A log that returned after a loss of power would be applied to the new database.
             for suffix in DatabaseFiles.suffixes.dropFirst() { try PosixDirectory.removeFile(path + suffix) }
             try PosixDirectory.sync(directory)
-            try PosixDirectory.rename(path, to: LegacyRegisters.path(in: directory))
+            try PosixDirectory.rename(path, to: RegisterTable.path(in: directory))
             try PosixDirectory.sync(directory)
             try finish(in: directory)
         }
@@ -50,7 +50,7 @@ enum SchemaMigration {
     static func finish(in directory: String) throws(DiskError) {
         let (path, staged) = (directory + "/state.sqlite", stagedPath(in: directory))
         guard try !PosixDirectory.exists(path), try PosixDirectory.exists(staged),
-            try PosixDirectory.exists(LegacyRegisters.path(in: directory))
+            try PosixDirectory.exists(RegisterTable.path(in: directory))
         else { return }
         try PosixDirectory.rename(staged, to: path)
         try PosixDirectory.sync(directory)

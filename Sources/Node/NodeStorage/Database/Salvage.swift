@@ -31,7 +31,7 @@ enum Salvage {
             for name in ["FACTS", "IDENTITY"] { try copyOnce(name, from: directory, to: staging) }
             // The database goes first: without it the next start comes here again.
             try move(DatabaseFiles.suffixes.map { "state.sqlite" + $0 }, from: directory, to: staging)
-            try move([LegacyRegisters.fileName, RunFiles.folderName, "logs"], from: directory, to: staging)
+            try move([RegisterTable.fileName, RunFiles.folderName, "logs"], from: directory, to: staging)
 
             let reason = "the database of the node was damaged; it is kept in \(quarantine.path)"
             seed.facts[.stateLoss] = Array(reason.utf8)

@@ -1,7 +1,7 @@
 import NodeCore
 import Wire
 
-/// The thread that flushes keys, merges and repairs runs, counts keys and converts old ones, each in bounded steps.
+/// The thread that flushes keys, merges and repairs runs, and counts keys, each in bounded steps.
 ///
 /// A flush goes first, unless merges are far behind. Then each flush is followed by a share of their debt, the next one is late, and
 /// `FlushPace` slows the writers to the rate that flushes and merges reach together.
@@ -30,7 +30,6 @@ struct KeyScheduler {
     private var flushObstacle: StoreError?
     /// The last memtable whose deletions were written ahead of it.
     private var deletedAheadOf: UInt64 = 0
-    private var conversionMissingBytes = 0
 
     private var configuration: StorageConfiguration { context.configuration }
     private var nowMs: UInt64 { StorageCounters.nowMs() }
@@ -75,8 +74,7 @@ struct KeyScheduler {
             owedBytes > 0 || store.snapshot.trees.ranges.contains { $0.runs.count >= MergePolicy.runsPerRangeMax }
         let hasWorked =
             deleteAhead(orders) || isBehind && merge() || flush(orders) || repair(orders) || takeCensus() || merge()
-            || checkValues()
-            || count() || convert()
+            || checkValues() || count()
         return (orders.version, hasWorked)
     }
 
@@ -84,7 +82,6 @@ struct KeyScheduler {
     private mutating func plan(_ orders: KeyWorker.Orders) {
         let snapshot = store.snapshot
         (policy.isIdle, policy.isFull) = (orders.isIdle, context.health.isFull)
-        policy.keepsMarkers = snapshot.legacy != nil
         let isOrdered = orders.compactsAfter.map { $0 <= snapshot.generation } ?? false
         repairs.update(from: snapshot)
         if isOrdered { beginCompaction() }
@@ -99,16 +96,12 @@ struct KeyScheduler {
             crowded.compactMap { if case .mergeNewer = $0.work { setbacks.all[$0.work]?.error } else { nil } }.first
         due = due.filter { setbacks.allows($0.work, nowMs: nowMs) }
         if due.isEmpty { owedBytes = 0 }
-        let percent = snapshot.legacy.map { Int(100 * (store.progress.convertedRow ?? 0) / ($0.lastRow + 1)) }
         worker.mailbox.withLock { mailbox in
             if isOrdered, mailbox.orders.compactsAfter == orders.compactsAfter { mailbox.orders.compactsAfter = nil }
             mailbox.results.compactionRangesLeft = policy.compaction == nil ? 0 : max(1, rangesLeft)
             (mailbox.results.diskBytes, mailbox.results.debtBytes) = (store.space.diskBytes, debtBytes)
             (mailbox.results.faults, mailbox.results.lost) = (setbacks.faults, (repairs.lostKeys, snapshot.generation))
             mailbox.results.unfreedBytes = store.space.diskBytes - store.space.liveBytes
-            (mailbox.results.conversionPercent, mailbox.results.conversionMissingBytes) = (
-                percent, conversionMissingBytes
-            )
         }
         let isAwaited = policy.isFull || policy.compaction != nil
         worker.rests.setUrgency(isAwaited ? 1 : Double(debtBytes) / Double(debtBytesAllowed))
@@ -164,7 +157,7 @@ struct KeyScheduler {
             case .count(let id): !uncounted.contains(id)
             case .repair(let run): !repairs.targets.contains { $0.run == run }
             case .deletions: !policy.isFull
-            case .flush, .free, .census, .conversion: false
+            case .flush, .free, .census: false
             }
         }
     }
@@ -257,7 +250,7 @@ struct KeyScheduler {
         if let preview { waiting.append(preview.memtable) }
         var deletions = Memtable(generation: 0)
         for entry in waiting.filter({ $0.generation > snapshot.generation }).flatMap(\.entries)
-        where !entry.state.hasValue && (try? snapshot.stateInRuns(entry.key, omitsValue: true))?.hasValue == true {
+        where !entry.state.hasValue && (try? snapshot.state(entry.key, omitsValue: true))?.hasValue == true {
             deletions.update(entry.key, entry.state)
         }
         deletions.sort()
@@ -414,7 +407,7 @@ struct KeyScheduler {
     }
 
     private mutating func count() -> Bool {
-        guard policy.isFull || policy.isIdle && !policy.keepsMarkers else { return false }
+        guard policy.isFull || policy.isIdle else { return false }
         let uncounted = store.snapshot.trees.keys.ranges.enumerated()
             .filter { !$1.isCounted && !$1.runs.contains(where: repairs.isDamaged) }
             .map { (range: $0, work: KeyWork.count(RangeID(kind: .keys, lower: $1.lower))) }
@@ -432,38 +425,6 @@ struct KeyScheduler {
                 underWay = nil
             }
         } catch { setBack(underWay.map { [$0] } ?? uncounted.map(\.work), after: error) }
-        return true
-    }
-
-    /// Flushes a batch of unconverted keys, if the disk has room for all that follow at the size of these.
-    private mutating func convert() -> Bool {
-        let snapshot = store.snapshot
-        guard let legacy = snapshot.legacy, let row = store.progress.convertedRow,
-            setbacks.allows(.conversion, nowMs: nowMs)
-        else {
-            return false
-        }
-        do throws(StoreError) {
-            // While it waits for room, a small sample is enough to see whether keys were deleted.
-            let bytesMax = configuration.memtableBytesMax / (conversionMissingBytes > 0 ? 64 : 2)
-            let batch = try legacy.batch(afterRow: row, bytesMax: bytesMax, missingFrom: snapshot)
-            let batches = batch.lastRow.map { Double(legacy.lastRow - row) / Double($0 - row) } ?? 1
-            let batchBytes = batch.memtable.registerBytes
-            // The estimate decides, but it changes with every batch. An operator is told the bound, which is enough to finish.
-            let boundBytes = max(batchBytes, legacy.bytes - store.space.diskBytes)
-            let estimatedBytes = min(boundBytes, Int(Double(batchBytes) * batches))
-            let spareBytes = (context.reserve.freeBytes ?? .max) - 2 * context.reserve.bytes
-            let hasRoom = estimatedBytes - context.reserve.bytes / 4 <= max(0, spareBytes)
-            conversionMissingBytes = hasRoom ? 0 : boundBytes - spareBytes
-            if hasRoom {
-                try write(batch.memtable) { $0.convertedRow = batch.lastRow }
-                setbacks.clear(.conversion)
-            } else {
-                // A wait for room is no failure, and has its own statistic.
-                _ = setbacks.record(
-                    .full("the conversion waits"), of: .conversion, nextFile: store.progress.nextFile, nowMs: nowMs)
-            }
-        } catch { setBack([.conversion], after: error) }
         return true
     }
 }

@@ -5,12 +5,9 @@ import Wire
 /// The flushed registers at one moment, for any thread. Nothing that it refers to is freed while it lives.
 final class KeySnapshot: Sendable {
     let trees: RunTrees
-    /// Holds the keys that have no row in the trees, until they are converted.
-    let legacy: LegacyRegisters?
     /// The last memtable that it holds.
     let generation: UInt64
     let files: RunFiles
-    /// Of the trees alone.
     let tally: Tally
     /// The free space that merging the largest range may need.
     let mergeBytesMax: Int
@@ -18,8 +15,8 @@ final class KeySnapshot: Sendable {
     private let lowers: PackedKeys
     private let baseFilters: [KeyFilter?]
 
-    init(_ trees: RunTrees, legacy: LegacyRegisters?, generation: UInt64, files: RunFiles) {
-        (self.trees, self.legacy, self.generation, self.files) = (trees, legacy, generation, files)
+    init(_ trees: RunTrees, generation: UInt64, files: RunFiles) {
+        (self.trees, self.generation, self.files) = (trees, generation, files)
         tally = trees.keys.ranges.reduce(.zero) { $0 + $1.tally }
         mergeBytesMax = trees.ranges.map(\.runBytes).max() ?? 0
         lowers = trees.keys.ranges.reduce(into: PackedKeys()) { $0.append($1.lower) }
@@ -35,17 +32,11 @@ final class KeySnapshot: Sendable {
         }
         if baseFilters[range]?.mayContain(key.token) == true { return true }
         let runs = trees.keys.ranges[range].runs
-        return legacy != nil || runs.indices.contains { runs[$0].mayContain(key.token) }
+        return runs.indices.contains { runs[$0].mayContain(key.token) }
     }
 
     /// A key's state; nil when there is no row for it.
     func state(_ key: Key, omitsValue: Bool = false) throws(StoreError) -> RegisterState? {
-        if let state = try stateInRuns(key, omitsValue: omitsValue) { return state }
-        return try legacy?.read { reader throws(StoreError) in try reader.state(key) }
-    }
-
-    /// The same without the unconverted keys.
-    func stateInRuns(_ key: Key, omitsValue: Bool) throws(StoreError) -> RegisterState? {
         try key.bytes.span.bytes.withUnsafeBytes { bytes throws(StoreError) in
             var lookup = RunLookup(trees.keys.ranges[trees.keys.range(of: bytes)].runs[...], files: files)
             return try lookup.find(bytes) { row throws(StoreError) in
@@ -56,19 +47,12 @@ final class KeySnapshot: Sendable {
 
     /// The rows for a page, and the one after them, which shows that the page is full.
     func rows(_ query: RegisterQuery, skipsDamage: Bool) throws(StoreError) -> Rows {
-        guard let legacy else { return try rows(query, skipsDamage: skipsDamage, legacy: nil) }
-        return try legacy.read { reader throws(StoreError) in try rows(query, skipsDamage: skipsDamage, legacy: reader)
-        }
-    }
-
-    private func rows(_ query: RegisterQuery, skipsDamage: Bool, legacy: RegisterReader?) throws(StoreError) -> Rows {
         let deadlineNs = query.readMsMax.map { StorageCounters.now() + $0 * 1_000_000 }
         let options = WalkOptions(skipsDamage: skipsDamage, isScrub: query.isScrub)
         var found = Rows()
         var (listed, bytes, omissionsLeft) = (0, 0, query.omission?.countMax ?? .max)
         for span in query.walk.spans {
-            var cursor = try SnapshotCursor(self, span: span, legacy: legacy, options: options)
-            defer { cursor.end() }
+            var cursor = try SnapshotCursor(self, span: span, options: options)
             while true {
                 if let beforeMs = query.omission?.deadBeforeMs {
                     omissionsLeft -= try cursor.skipDead(beforeMs: beforeMs, countMax: omissionsLeft)

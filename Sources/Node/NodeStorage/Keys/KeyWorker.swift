@@ -38,9 +38,6 @@ final class KeyWorker: Sendable {
         var debtBytes = 0
         /// At least 1 until a compaction has freed its space.
         var compactionRangesLeft = 0
-        /// Nil when no keys are to be converted.
-        var conversionPercent: Int?
-        var conversionMissingBytes = 0
         /// See `Setbacks.faults`.
         var faults: [StoreError] = []
         /// `RunRepairs.lostKeys` after the flush of a memtable.

@@ -8,7 +8,7 @@ struct RunCatalog {
         var journalUse: UInt64
         /// Above the number of every file that was ever listed. Even.
         var nextFile: UInt64 = 0
-        /// The last row of `LegacyRegisters` that was converted; nil when no conversion is under way.
+        /// The last row of `RegisterTable` that was converted; nil when no conversion is under way.
         var convertedRow: Int64?
     }
 

@@ -71,14 +71,13 @@ struct RunSpace {
     }
 
     /// Follows a commit of the catalog, after which `snapshot` is outdated.
-    mutating func record(_ changed: [UInt64: FileUsage], dead: [Extent], deadPaths: [String], of snapshot: KeySnapshot?)
-    {
+    mutating func record(_ changed: [UInt64: FileUsage], dead: [Extent], of snapshot: KeySnapshot?) {
         for (file, next) in changed { usage[file] = next.liveBytes == 0 ? nil : next }
         freed = []
         let holes = dead.filter { isListed($0.file) }.sorted { ($0.file, $0.position) < ($1.file, $1.position) }
         garbage.append(
             Garbage(
-                snapshot: snapshot, paths: deadPaths + changed.keys.filter { !isListed($0) }.map(files.path),
+                snapshot: snapshot, paths: changed.keys.filter { !isListed($0) }.map(files.path),
                 holes: Deque(holes), bytes: dead.reduce(0) { $0 + $1.diskBytes }))
     }
 

@@ -30,8 +30,7 @@ final class RunStore: @unchecked Sendable {
             space = RunSpace(files, usage: try catalog.readFiles(), dead: try catalog.readDead())
         } catch { throw error.openError }
         try Self.loadSummaries(of: &trees, from: files, configuration)
-        let legacy = progress.convertedRow == nil ? nil : try LegacyRegisters(configuration, damage: damage)
-        published = PublishedKeys(KeySnapshot(trees, legacy: legacy, generation: 0, files: files))
+        published = PublishedKeys(KeySnapshot(trees, generation: 0, files: files))
     }
 
     private static func loadSummaries(
@@ -68,7 +67,7 @@ final class RunStore: @unchecked Sendable {
         guard space.isComplete(present), files.damagedRuns.all.isEmpty else { return }
         for file in present where !space.isListed(file) { try PosixDirectory.removeFile(files.path(file)) }
         if progress.convertedRow == nil {
-            try PosixDirectory.removeFile(LegacyRegisters.path(in: configuration.directory))
+            try PosixDirectory.removeFile(RegisterTable.path(in: configuration.directory))
         }
     }
 
@@ -126,14 +125,10 @@ final class RunStore: @unchecked Sendable {
         }
         (progress, isCommitInDoubt) = (edit.progress, false)
         let previous = snapshot
-        let legacy = progress.convertedRow == nil ? nil : previous.legacy
-        space.record(
-            usage, dead: edit.dead, deadPaths: legacy == nil ? [previous.legacy?.path].compactMap(\.self) : [],
-            of: configuration.mutation == .freesUnderReaders ? nil : previous)
+        space.record(usage, dead: edit.dead, of: configuration.mutation == .freesUnderReaders ? nil : previous)
         var trees = edit.trees
         trees.limitMemory(to: configuration.keyFilterBytesMax)
-        published.publish(
-            KeySnapshot(trees, legacy: legacy, generation: generation ?? previous.generation, files: files))
+        published.publish(KeySnapshot(trees, generation: generation ?? previous.generation, files: files))
     }
 
     private func removeAbandonedFiles() {

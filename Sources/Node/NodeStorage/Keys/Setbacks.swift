@@ -18,7 +18,6 @@ enum KeyWork: Hashable {
     case repair(Extent)
     case free(path: String)
     case census
-    case conversion
 
     /// Completes "cannot".
     var action: String {
@@ -29,7 +28,6 @@ enum KeyWork: Hashable {
         case .count: "count a range of keys"
         case .repair: "repair a range of keys"
         case .free, .census: "free dead space"
-        case .conversion: "convert its keys"
         }
     }
 }

@@ -1,7 +1,7 @@
 import NodeCore
 import Wire
 
-/// A walk over one span of a snapshot: range by range through a tree, merged with the unconverted keys. `end` it.
+/// A walk over one span of a snapshot: range by range through a tree.
 struct SnapshotCursor {
     private let snapshot: KeySnapshot
     private let span: WalkSpan
@@ -9,12 +9,10 @@ struct SnapshotCursor {
     private let options: WalkOptions
     private var range: Int
     private var rows: MergedRuns
-    private var keyInRuns: Key?
-    private var legacy: RegisterCursor?
+    /// Nil at the end.
+    private(set) var key: Key?
 
-    init(_ snapshot: KeySnapshot, span: WalkSpan, legacy reader: RegisterReader?, options: WalkOptions)
-        throws(StoreError)
-    {
+    init(_ snapshot: KeySnapshot, span: WalkSpan, options: WalkOptions) throws(StoreError) {
         var options = options
         let start: [UInt8]?
         switch span {
@@ -28,41 +26,31 @@ struct SnapshotCursor {
         let tree = snapshot.trees[kind]
         range = start?.withUnsafeBytes(tree.range) ?? tree.ranges.count - 1
         rows = try MergedRuns(tree.ranges[range].runs, files: snapshot.files, from: start, options: options)
-        try findKeyInRuns()
-        legacy = try reader?.cursor(of: span)
-    }
-
-    /// Nil at the end.
-    var key: Key? {
-        guard let old = legacy?.current else { return keyInRuns }
-        return keyInRuns.map { span.precedes(old, $0) ? old : $0 } ?? old
+        try findKey()
     }
 
     /// The state of `key`; empty for a marker.
     func state(omitsValue: Bool) throws(StoreError) -> RegisterState {
-        guard let key, key == keyInRuns, let row = rows.row else { return try legacy?.state() ?? .empty }
-        guard !rows.mayBeOutdated else { return .empty }
+        guard let key, let row = rows.row, !rows.mayBeOutdated else { return .empty }
         guard kind == .digests, row.hasValue, !omitsValue else {
             return try snapshot.files.state(of: row, key: key, omitsValue: omitsValue, bypassesCache: options.isScrub)
         }
-        guard let state = try snapshot.stateInRuns(key, omitsValue: false) else {
+        guard let state = try snapshot.state(key, omitsValue: false) else {
             throw .corrupt("\(snapshot.files.folder): key \"\(key)\" has a digest and no row", key: key)
         }
         return state
     }
 
     mutating func advance() throws(StoreError) {
-        guard let key else { return }
-        if legacy?.current == key { try legacy?.advance() }
-        guard keyInRuns == key else { return }
+        guard key != nil else { return }
         try rows.advance()
-        try findKeyInRuns()
+        try findKey()
     }
 
     /// Moves past markers and the registers that were dead before a time, and examines at most `countMax` of them. Returns that number.
     mutating func skipDead(beforeMs: UInt64, countMax: Int) throws(StoreError) -> Int {
         var count = 0
-        while legacy == nil, keyInRuns != nil {
+        while key != nil {
             // Comparing a key with the span's end costs an allocation, so it is done only every so many rows.
             let (start, end) = (count, min(countMax, count + 128))
             while count < end, let row = rows.row, row.aliveUntilMs < beforeMs {
@@ -73,21 +61,19 @@ struct SnapshotCursor {
             if count == end {
                 count = min(countMax, count + (try rows.skipDeadBlocks(beforeMs: beforeMs, countMax: countMax - count)))
             }
-            try findKeyInRuns()
+            try findKey()
         }
         return count
     }
 
-    func end() { legacy?.end() }
-
-    private mutating func findKeyInRuns() throws(StoreError) {
+    private mutating func findKey() throws(StoreError) {
         let step = options.isDescending ? -1 : 1
         while rows.row == nil, snapshot.trees[kind].ranges.indices.contains(range + step) {
             range += step
             rows = try MergedRuns(snapshot.trees[kind].ranges[range].runs, files: snapshot.files, options: options)
         }
         let prefixBytes = kind == .digests ? TreeKind.digestPrefixBytes : 0
-        let key = rows.row.map { Key(Array(UnsafeRawBufferPointer(rebasing: $0.key[prefixBytes...]))) }
-        keyInRuns = key.flatMap { span.contains($0) ? $0 : nil }
+        let found = rows.row.map { Key(Array(UnsafeRawBufferPointer(rebasing: $0.key[prefixBytes...]))) }
+        key = found.flatMap { span.contains($0) ? $0 : nil }
     }
 }

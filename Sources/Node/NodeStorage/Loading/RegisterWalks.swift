@@ -13,14 +13,6 @@ enum WalkSpan {
         case .tokens(let places): places.contains(TokenOrder.place(key.token))
         }
     }
-
-    /// Whether the walk reaches `a` before `b`.
-    func precedes(_ a: Key, _ b: Key) -> Bool {
-        switch self {
-        case .keys(_, _, let isDescending): isDescending ? b < a : a < b
-        case .tokens: (TokenOrder.place(a.token), a) < (TokenOrder.place(b.token), b)
-        }
-    }
 }
 
 extension RegisterQuery.Walk {

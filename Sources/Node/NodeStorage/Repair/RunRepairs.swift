@@ -40,10 +40,7 @@ struct RunRepairs {
         targets = []
         defer { phases = phases.filter { [targets] run, _ in targets.contains { $0.run == run } } }
         guard let finding = findings.values.first else { return }
-        // Unconverted keys have no digests.
-        guard findings.count <= Self.runsMax, snapshot.legacy == nil else {
-            return context.damage.note(.corrupt(finding))
-        }
+        guard findings.count <= Self.runsMax else { return context.damage.note(.corrupt(finding)) }
         for (run, finding) in findings where known[run] == nil {
             context.log.add("repairs a damaged range of keys: \(finding)")
         }

@@ -12,7 +12,7 @@ enum DoctorSubject: String {
         case .notConnected, .gatewayCutOff: self = .connections
         case .wrongClock: self = .clocks
         case .readOnly, .diskFull, .outcomeBudget, .slowDisk, .dataDirectoryLost, .damagedData: self = .disks
-        case .mergesBehind, .deadSpace, .conversionNeedsSpace: self = .storage
+        case .mergesBehind, .deadSpace: self = .storage
         case .noData, .noPrimary, .notWritable, .underReplicated, .topicsUnknown: self = .topics
         case .queueUnavailable, .queueWithoutTopic, .queueLosesRecords, .queueNearRetention: self = .queues
         case .nodePaused, .inSyncFlapping, .slowRequests, .writesSlowed: self = .latency

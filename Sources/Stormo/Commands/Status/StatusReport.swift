@@ -20,8 +20,6 @@ struct StatusReport: Encodable, Sendable, Hashable {
         var state: String
         /// Share of all keys for which it is the first replica, in percent.
         var ownsPercent: Double
-        /// Progress of the conversion of its keys from the format of an earlier release; absent when none runs.
-        var conversionPercent: UInt64?
         /// Its statistics by name; absent when it does not answer.
         var statistics: [String: UInt64]?
     }
@@ -93,7 +91,6 @@ struct StatusReport: Encodable, Sendable, Hashable {
                 name: member.name, id: "\(member.id)", address: member.address, zone: member.zone,
                 state: answers.stateText(of: member.id),
                 ownsPercent: ((ring?.primaryShare(of: member.id) ?? 0) * 1_000).rounded() / 10,
-                conversionPercent: found?[.storageConverting] == 1 ? found?[.storageConversionPercent] : nil,
                 statistics: found.map { Dictionary($0.items.map { ($0.name, $0.value) }) { first, _ in first } })
         }.sorted { ($0.name, $0.id) < ($1.name, $1.id) }
         others = cluster.members.filter {

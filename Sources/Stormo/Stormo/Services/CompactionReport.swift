@@ -28,10 +28,6 @@ struct CompactionReport: Encodable, Sendable {
         mutating func begin(_ statistics: NodeStatistics) {
             if statistics[.storageCompactionRangesLeft] == nil {
                 error = "it runs an older version, which has no compaction; upgrade it first"
-            } else if statistics[.storageConverting] == 1 {
-                let percent = statistics[.storageConversionPercent] ?? 0
-                error =
-                    "it is still converting its keys (\(percent) % done); follow that with 'stormo status', then try again"
             } else {
                 bytesBefore = statistics[.storageRunBytes] ?? 0
                 uptimeMs = statistics[.processUptimeMs] ?? 0

@@ -8,7 +8,7 @@ extension Statistic {
     package static let storageBlockingReads = Statistic(
         "storage_blocking_reads_total", "Reads from the disk that the event loop made itself, as at the start.")
     package static let storageKeys = Statistic(
-        "storage_keys", "Keys with a value of which the node holds a replica; absent during a conversion.")
+        "storage_keys", "Keys with a value of which the node holds a replica.")
     package static let storageKeyBytes = Statistic(
         "storage_key_bytes", "Approximate size of these keys with their values.")
     package static let storageCacheItems = Statistic("storage_cache_items", "Keys in the cache.")
@@ -52,7 +52,7 @@ extension Statistic {
     package static let storageLogRecentBytes = Statistic("storage_log_recent_bytes", "Records in memory.")
     package static let storageSqliteKeys = Statistic("storage_sqlite_keys", "Flushed keys, tombstones included.")
     package static let storageSqliteBytes = Statistic(
-        "storage_sqlite_bytes", "Size of the SQLite files: the indexes of topics, and unconverted keys.")
+        "storage_sqlite_bytes", "Size of the SQLite files, which hold the indexes of topics.")
     package static let storageRuns = Statistic("storage_runs", "Sorted runs that hold the flushed keys.")
     package static let storageRanges = Statistic("storage_ranges", "Key ranges, each of which merges its own runs.")
     package static let storageRangeRunsMax = Statistic(
@@ -74,12 +74,6 @@ extension Statistic {
         "storage_log_backlog_bytes", "Records that wait for the journal or for a late flush.")
     package static let storageCompactionRangesLeft = Statistic(
         "storage_compaction_ranges_left", "Key ranges that 'stormo node compact' has yet to merge and free.")
-    package static let storageConverting = Statistic(
-        "storage_converting", "1 while the node converts keys that release 0.1.0 or 0.2.0 stored.")
-    package static let storageConversionPercent = Statistic(
-        "storage_conversion_percent", "Progress of the conversion of keys; 0 when none runs.")
-    package static let storageConversionMissingBytes = Statistic(
-        "storage_conversion_missing_bytes", "Additional free disk space for which the conversion of keys waits.")
     package static let storageDiskFreeBytes = Statistic(
         "storage_disk_free_bytes", "Free space of the file system with the data directory.")
     package static let storageDiskSizeBytes = Statistic("storage_disk_size_bytes", "Size of this file system.")
@@ -109,7 +103,7 @@ extension Statistic {
         storageLogs, storageLogBytes, storageLogRecentBytes, storageSqliteKeys, storageSqliteBytes, storageRuns,
         storageRanges, storageRangeRunsMax, storageRunBytes, storageDeadBytes, storageMergeDebtBytes, storageMerges,
         storageMergeBytes, storageMergeUs, storageMergeFailures, storageFlushKeyBytes, storageLogBacklogBytes,
-        storageCompactionRangesLeft, storageConverting, storageConversionPercent, storageConversionMissingBytes,
+        storageCompactionRangesLeft,
         storageDiskFreeBytes, storageDiskSizeBytes, storageDamaged, storageReadOnly, storageSetbacks,
         storageFailingFile, storageRunsDamaged, storageRangesRepaired,
     ]
