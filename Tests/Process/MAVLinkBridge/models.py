@@ -8,7 +8,7 @@ import math
 import random
 from collections import deque
 
-from stormo._errors import Conflict, NotFound, Refused, Unavailable
+from stormo._errors import Conflict, NotFound, Unavailable
 from stormo.mavlink._bridge import Bridge
 from stormo.mavlink._geometry import Plane, Position
 from stormo.mavlink._journal import Journal
