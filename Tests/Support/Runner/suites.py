@@ -31,7 +31,7 @@ TIERS = {
 # A restart of everything must pause calls for at most five seconds.
 ALONE = (
     "Outages/", "Views/", "Sites/", "Upgrade/sites", "Upgrade/views", "Streams/watches", "RetrySweep/whole", "PackageTests", "DashboardTests",
-    "Restart", "Upgrade/installer", "Upgrade/soak",
+    "Restart", "Upgrade/programs", "Upgrade/installer", "Upgrade/soak",
 )
 
 
