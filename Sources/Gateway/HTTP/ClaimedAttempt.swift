@@ -58,7 +58,7 @@ final class ClaimedAttempt: Sendable {
 
     private func renew() async -> Result<UInt64, ClientError> {
         let now = client.hybridTime
-        let renewed = claim.withLock { $0.renewal(at: now) }
+        let renewed = claim.withLock { $0.renewal(at: now, lengthMs: client.claimLengthMs) }
         do throws(ClientError) {
             let version = try await write(renewed.bytes)
             return .success(

@@ -19,12 +19,10 @@ struct IdempotentAnswers: Sendable {
     func answer(_ call: Call, key: String, _ handler: Handler) async throws -> Response {
         let register = Self.register(of: key, call)
         let request = Self.request(of: call) + call.body
-        // A write without a bound can be sent for as long as the claim itself may take.
-        let lengthMs = client.nodeTiming.writeLifetimeMs + client.configuration.operationTimeoutMs
         var acquisition = ClaimAcquisition(
             ClaimTerms(
                 request: XXH64.hash(request), random: (.random(in: 0 ... .max), .random(in: 0 ... .max)),
-                isSoleAttempt: isSoleAttempt, isResumable: kind != .keepsAnswer, lengthMs: lengthMs))
+                isSoleAttempt: isSoleAttempt, isResumable: kind != .keepsAnswer, lengthMs: client.claimLengthMs))
         var input = ClaimAcquisition.Input.found(nil)
         while true {
             switch acquisition.handle(input, at: client.hybridTime) {
@@ -101,6 +99,11 @@ struct IdempotentAnswers: Sendable {
         }
         return Array("\(call.head.headers.method.rawValue) \(call.head.target)\n\(conditions.joined())".utf8)
     }
+}
+
+extension StormoClient {
+    /// How long a claim lasts, in milliseconds. A write without a bound can be sent for as long as the claim itself may take.
+    var claimLengthMs: UInt64 { nodeTiming.writeLifetimeMs + configuration.operationTimeoutMs }
 }
 
 extension VersionedValue {

@@ -14,7 +14,7 @@ package struct ClaimTerms: Sendable {
     ///   - random: two random numbers, for the attempt's name and the request's number.
     ///   - isSoleAttempt: whether the client promises that no other attempt is on its way, and that none follows a response.
     ///   - isResumable: whether the handler can complete an attempt whose outcome is unknown.
-    ///   - lengthMs: the time from a claim or its renewal until its holder's writes must have settled.
+    ///   - lengthMs: the time from the claim until its holder's writes must have settled.
     package init(request: UInt64, random: (UInt64, UInt64), isSoleAttempt: Bool, isResumable: Bool, lengthMs: UInt64) {
         (self.request, holder, number) = (Hex.fixed(request), Hex.fixed(random.0), max(1, random.1))
         (self.isSoleAttempt, self.isResumable, self.lengthMs) = (isSoleAttempt, isResumable, lengthMs)

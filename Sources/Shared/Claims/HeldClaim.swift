@@ -53,10 +53,10 @@ package struct HeldClaim: Sendable {
         terms.isResumable && !ClaimMutation.holderWritesForEver.isOn ? claim.settledMs : .max
     }
 
-    /// The claim to store for a later `writesUntilMs`.
-    package func renewal(at now: HybridTime) -> StoredClaim {
+    /// The claim to store for a later `writesUntilMs`. Its length may exceed the first one, after a node has restarted with a longer timeout.
+    package func renewal(at now: HybridTime, lengthMs: UInt64) -> StoredClaim {
         var renewed = claim
-        renewed.settledMs = now.milliseconds + terms.lengthMs
+        renewed.settledMs = now.milliseconds + lengthMs
         return renewed
     }
 

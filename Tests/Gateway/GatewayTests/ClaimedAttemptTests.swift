@@ -1,5 +1,7 @@
 import Claims
 import HTTPTypes
+import Logging
+import NodeCore
 import StormoClient
 import Synchronization
 import TestKit
@@ -33,7 +35,7 @@ import Wire
     }
 
     private static func outlastClaim(_ client: StormoClient) async {
-        let lengthMs = client.nodeTiming.writeLifetimeMs + client.configuration.operationTimeoutMs
+        let lengthMs = client.claimLengthMs
         _ = await client.waitUntil(after: client.hybridTime.milliseconds + lengthMs, waitMsMax: 2 * lengthMs)
     }
 
@@ -46,6 +48,24 @@ import Wire
             #expect(try await gateway.client.get(Key("a"))?.value == [1])
             let again = try await gateway.call("POST /work", headers: Self.headers)
             #expect(again.headers.contains("idempotency-replayed: true"))
+        }
+    }
+
+    @Test(arguments: [(2_000, 500, 6_500), (9_000, 700, 20_700), (1_000, 100, 6_500)] as [(UInt64, UInt64, UInt64)])
+    func `a claim outlasts the writes of the slowest node`(timeoutMs: UInt64, driftMs: UInt64, lengthMs: UInt64)
+        async throws
+    {
+        try await RealNodes.with(1) { _, limits in
+            (limits.operationTimeoutMs, limits.clockDriftMaxMs) = (timeoutMs, driftMs)
+        } _: { nodes in
+            var configuration = ClientConfiguration(
+                seeds: nodes.addresses, clusterName: "c", secret: [1], role: .gateway, name: "g")
+            configuration.findsLostWrites = true
+            let client = StormoClient(configuration: configuration, logger: Logger(label: "g"))
+            let running = Task { try await client.run() }
+            defer { running.cancel() }
+            try await client.waitUntilReady(timeoutMs: 20_000)
+            #expect(client.claimLengthMs == lengthMs)
         }
     }
 

@@ -27,7 +27,7 @@ final class RouterEngine: @unchecked Sendable {
 
     private let inbox = LoopInbox<Operation>()
     private var lifecycle = Lifecycle.idle
-    private var links: [NodeLink] = []
+    private(set) var links: [NodeLink] = []
     private(set) var open = OpenLinks()
     private(set) var seedCheck = SeedCheck()
     private var ring: KnownRing?
@@ -246,14 +246,6 @@ final class RouterEngine: @unchecked Sendable {
         return waiting
     }
 
-    /// The node to which another must forward the operation: this client has no connection to it, yet the cluster sees it alive.
-    private func forwardingTarget(of operation: Operation, _ now: NIODeadline) -> PeerIdentity? {
-        guard case .primary(let id) = operation.route, operation.message.type.isForwardable, !operation.hasTried(id),
-            let target = livingUnconnected(id)
-        else { return nil }
-        return links.contains { $0.address == target.address && $0.isAboutToOpen(at: now) } ? nil : target
-    }
-
     private func noNode(_ operation: Operation, _ now: NIODeadline) {
         guard operation.inFlight == 0 else { return }
         if case .conflict(let text) = seedCheck.verdict { return fail(operation, .refused(.wrongCluster, text)) }
@@ -269,17 +261,6 @@ final class RouterEngine: @unchecked Sendable {
         operation.forgetTried()
         operation.retryAt = now + .milliseconds(Int64(operation.backoff.pause(jitter: random.next())))
         waiting.append(operation)
-    }
-
-    /// Whether a living node is being connected to for the first time, as all are when a client has just started.
-    private func isBeingReached(_ node: NodeID) -> Bool {
-        guard let member = livingUnconnected(node) else { return false }
-        return links.contains { $0.address == member.address && $0.isNew }
-    }
-
-    private func livingUnconnected(_ node: NodeID) -> PeerIdentity? {
-        guard open[node] == nil else { return nil }
-        return cluster.withLock { $0?.members.first { $0.identity.id == node && $0.state == .alive }?.identity }
     }
 
     private func fail(_ operation: Operation, _ error: ClientError) {

@@ -10,6 +10,7 @@ final class ClaimingGateway {
     private let request: KeyedCalls.Request
     private var acquisition: ClaimAcquisition
     private var respond: (Response) -> Void = { _ in }
+    private let lengthMs: UInt64
     private var claim: HeldClaim?
     private var hasApplied = false
     private var settledMs: UInt64 = 0
@@ -17,11 +18,11 @@ final class ClaimingGateway {
     init(run: RetryRun, _ request: KeyedCalls.Request, isSoleAttempt: Bool) {
         (self.run, self.request) = (run, request)
         let limits = run.cluster.limits
+        lengthMs = limits.clientWriteAgeMaxMs + 2 * limits.operationTimeoutMs
         acquisition = ClaimAcquisition(
             ClaimTerms(
                 request: 1, random: (run.pick(0...1 << 62), run.pick(0...1 << 62)), isSoleAttempt: isSoleAttempt,
-                isResumable: request.handler != .unrepeatable,
-                lengthMs: limits.clientWriteAgeMaxMs + 2 * limits.operationTimeoutMs))
+                isResumable: request.handler != .unrepeatable, lengthMs: lengthMs))
     }
 
     private var now: HybridTime { HybridTime(milliseconds: run.cluster.wallMs) }
@@ -167,7 +168,7 @@ final class ClaimingGateway {
     }
 
     private func renew(_ held: HeldClaim) {
-        let renewed = held.renewal(at: now)
+        let renewed = held.renewal(at: now, lengthMs: lengthMs)
         changeClaim(to: renewed.bytes) { [self] version in
             guard let version else { return close(.unavailable) }
             claim?.confirm(renewed, storedAt: version)
