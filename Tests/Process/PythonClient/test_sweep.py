@@ -161,8 +161,8 @@ def test_a_late_attempt_at_any_route_gets_the_stored_response(cluster):
                 )
                 is_replayed = "Idempotency-Replayed" in late.headers
                 replayed += is_replayed
-                # A request whose body is not read, and a transaction without its topic, have claimed no key.
-                may_run_again = retry.status_code == 415 or (path == "/txn" and retry.status_code == 404)
+                # A request whose body is not read, and a transaction that is invalid or lacks its topic, store nothing.
+                may_run_again = retry.status_code == 415 or (path == "/txn" and retry.status_code in (404, 422))
                 # A repeated order returns the delivery that exists.
                 status = 200 if (path, retry.status_code) == ("/deliveries", 201) else retry.status_code
                 assert late.status_code == status, f"{method} {path}: {retry.text} then {late.text}"
