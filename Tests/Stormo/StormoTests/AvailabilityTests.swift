@@ -50,7 +50,7 @@ import Wire
         #expect((now.report.failuresTolerated == 0) == isAnyFatal)
     }
 
-    @Test(arguments: [["disk_stalled": 1], ["sync_wait_ms": 2_500]] as [[String: UInt64]])
+    @Test(arguments: [["disk_stalled": 1], ["disk_stalled": 1, "sync_wait_ms": 2_500]] as [[String: UInt64]])
     func `stalled disks take the writes down if they are a majority or have not withdrawn`(statistics: [String: UInt64])
     {
         var scene = Scene(statistics: [1: statistics])

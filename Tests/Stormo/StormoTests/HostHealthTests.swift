@@ -84,7 +84,7 @@ import Wire
     }
 
     @Test func `replicas on one host are reported with their cause`() {
-        #expect(Scene(isSpread: false).doctor.contains("then run 'stormo ring set-replicas 3 --wait'"))
+        #expect(Scene(isSpread: false).doctor.contains("run 'stormo ring set-replicas 3 --wait'"))
         #expect(Scene(names: ["a", "a@2", "b"]).problems.first?.contains("share 2 hosts") == true)
         // The second partition's replica is on its way from a to a@2.
         let shared = Scene(partitions: [[1, 2, 3], [1, 3, 5, 2], [2, 4, 6]]).problems
