@@ -1,13 +1,14 @@
 import NodeCore
 import Wire
 
-/// A script for a rule of ageing, unequal disks, distances or moving promises, which random faults hardly reach. The seeds take the kinds in turn.
+/// A script for a rule of ageing, unequal disks, distances, moving promises or logs, which random faults hardly reach. The seeds take the kinds in turn.
 struct ClusterDrill {
     enum Kind: CaseIterable {
         case absentReplicas, oldPromises, evictedProducers, deadKeys, minorityDeletions, leftovers, gaps
         case unequalDisks, equalDisks
         case movedPromises, movedPromisesOfFive
         case distantSite, twoSites, varyingDistances
+        case damagedOnlyReplica, staleAcknowledgements, replacedCandidates
     }
 
     /// With these, the periods of a node pass in seconds.
@@ -45,6 +46,9 @@ struct ClusterDrill {
         case .distantSite: publishBesideDistantSite() ?? competeFromDistantSite()
         case .twoSites: publishFromOneSite()
         case .varyingDistances: varyDistances()
+        case .damagedOnlyReplica: damageOnlyReplica()
+        case .staleAcknowledgements: acknowledgeUnderEarlierEpoch()
+        case .replacedCandidates: replaceLogDuringElection()
         }
     }
 }

@@ -14,7 +14,9 @@ extension Scenario {
             hasSlowDisksAtEnd
         case .node(.rollbackKeepsCollected): aim == .collection && kinds.contains(.rolledBackDisks)
         case .node(.lostKeyIsForgotten): kinds.contains(.damagedRegisters)
-        case .node(.leadsWithAnotherLog): isDense && logs?.faults.contains { $0.kind == .damage } == true
+        case .node(.leadsWithAnotherLog): clusterDrill == .replacedCandidates
+        case .node(.answerEpochUnchecked): clusterDrill == .staleAcknowledgements
+        case .node(.damagedPrimaryDrops): clusterDrill == .damagedOnlyReplica
         case .node(.scrubSkipsLogs), .node(.replacedByUnverifiedLog): logs?.hasBitRot == true
         case .node(.repairIgnoresPurges): logs?.hasBitRot == true && logs?.purgesMarkers == true
         case .node(.parkedRequestIgnoresEpoch): hasStalledReads && kinds.contains(where: \.changesRing)

@@ -54,6 +54,7 @@ package enum Workload: CaseIterable, Sendable {
             .recovery(.alterationUnannounced):
             self = .shapes
         case .recovery: self = .recoveries
+        case .node(.damagedPrimaryDrops), .node(.answerEpochUnchecked), .node(.leadsWithAnotherLog): self = .drills
         case .timer: self = .timers
         case .node(let mutation) where Mutation.ofClocks.contains(mutation): self = .clocks
         case .node(let mutation) where Mutation.ofDrills.contains(mutation): self = .drills

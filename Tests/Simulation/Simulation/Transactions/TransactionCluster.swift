@@ -82,6 +82,12 @@ package final class TransactionCluster {
             return losing ? nil : endMs - cluster.nowMs
         }
     }
+
+    /// Loses the writes of deferred batches, so that a transaction whose records are pending keeps its keys and its slot.
+    func preventDeferrals() {
+        let prefix = TransactionSlot.keyPrefix + Array("deferred/\(partition)/".utf8)
+        cluster.stall = { _, _, _, message in message.roundKey?.bytes.starts(with: prefix) == true ? nil : 0 }
+    }
 }
 
 extension Message {

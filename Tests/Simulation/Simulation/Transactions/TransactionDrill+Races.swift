@@ -44,6 +44,7 @@ extension TransactionDrill {
         let scene = TransactionCluster(seed: seed)
         var request = scene.increment([keys[0]], publishing: true)
         request.writes[0].ttlMs = 2_200
+        scene.preventDeferrals()
         scene.cluster.weather.lostTypes = [.append]
         guard scene.ask(.transact(request))?.transacted?.isPending == true else {
             return "the transaction is not pending"
@@ -87,10 +88,7 @@ extension TransactionDrill {
             return "the transaction is not pending"
         }
         _ = scene.ask(.put(7, to: keys[0]))
-        let header = FrameHeader(
-            type: .hold, requestID: .oneWay, time: HybridTime(milliseconds: scene.cluster.wallMs), epoch: Epoch(1))
-        scene.cluster.input(
-            1, .request(ChannelID(1), peer: 0.nodeID, header, .hold(HoldKey(key: keys[0], intent: intent))))
+        scene.deliver(.hold(HoldKey(key: keys[0], intent: intent)), from: 0, to: 1)
         scene.cluster.run(forMs: 50)
         return scene.number(of: keys[0]) == 7 ? nil : "a transaction's value came back after an overwrite"
     }

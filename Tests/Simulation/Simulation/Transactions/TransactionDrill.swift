@@ -97,11 +97,12 @@ struct TransactionDrill {
         (limits.graceMs, limits.repair.repairIntervalMs, limits.ballotCeilingLeadMs) = (1_300, 200, 100)
         limits.transactions.slots = 1
         let scene = TransactionCluster(seed: seed, limits: limits)
+        scene.preventDeferrals()
         guard stall(scene, at: 0) else { return "the transaction is not pending" }
         scene.cluster.run(forMs: 3 * limits.graceMs)
         _ = scene.ask(.transact(scene.increment([Key("other")])))
         guard keys.allSatisfy({ scene.number(of: $0) == 1 }) else { return "a committed write cannot be read" }
-        scene.cluster.weather = Weather()
+        (scene.cluster.weather, scene.cluster.stall) = (Weather(), { _, _, _, _ in 0 })
         scene.cluster.run(forMs: 3_000)
         return scene.cluster.slotWithPlan == nil && scene.number(of: keys[0]) == 1 ? nil : "the plan was not finished"
     }
