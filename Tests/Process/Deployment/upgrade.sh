@@ -86,7 +86,9 @@ refuse() {
   on 6 'systemctl stop stormo-node'
   installs 64 'must be healthy'
   [ "$(on 4 'stormo --version')" = "$("$EARLIER_BINARY" --version)" ]
-  on 6 'systemctl start stormo-node; echo STORMO_NODE_GRACE=soon >> /etc/default/stormo'
+  on 6 'systemctl start stormo-node'
+  await "$EARLIER_BINARY" status
+  on 6 'echo STORMO_NODE_GRACE=soon >> /etc/default/stormo'
   installs 64 'refuses the configuration of n6'
   on 6 'sed -i /GRACE/d /etc/default/stormo'
   on 5 'dpkg --force-confold --install present/*.deb' > apt.log
