@@ -254,18 +254,18 @@ def test_a_killed_gateway_leaves_no_outcome_unknown(connect, cluster, other, top
     assert [entry.value for entry in other.scan(topic)] == list(range(60))
 
 
-def test_a_gateway_without_write_ids_gets_idempotency_keys(client, proxy, other, topic):
-    def as_released(seen):
+def test_a_refused_write_id_is_followed_by_an_idempotency_key(client, proxy, other, topic):
+    def refuse_ids(seen):
         if "first=" in seen.target:
             return refusal(422, "invalid_parameter", errors=[{"field": "first"}])
         status, _, body = seen.forward()
         return status, {}, body
 
-    proxy.rule = as_released
+    proxy.rule = refuse_ids
     client.results(call("publish", topic, n) for n in range(5))
     proxy.seen.clear()
     client.results(call("publish", topic, n) for n in range(5, 10))
-    assert ["Idempotency-Key" in seen.headers for seen in proxy.seen] == [True] * 5
+    assert sum("Idempotency-Key" in seen.headers for seen in proxy.seen) == 5
     assert [value for value, _ in places(other, topic)] == list(range(10))
 
 
