@@ -1,6 +1,6 @@
 import Wire
 
-// An account's version is computed from its content, so it also changes when a command or an earlier release writes the account.
+// An account's version is computed from its content, so it also changes when a command writes the account.
 
 extension GatewayUser {
     var version: String { identity.version(secretSinceMs: sinceMs) }

@@ -1,5 +1,5 @@
 import Settings
-package import StormoClient
+import StormoClient
 package import Wire
 
 /// Which keys, partitions and queues fail. Every view of the cluster reads this model; `without` asks it about a further failure.

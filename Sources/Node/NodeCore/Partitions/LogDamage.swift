@@ -1,7 +1,6 @@
 import Wire
 
-/// The replacement of a whole log that has a damaged batch. It is the last resort after `LogRepair`, and the only way among
-/// nodes without the feature `batchRepair`.
+/// The replacement of a whole log that has a damaged batch. It is the last resort after `LogRepair`.
 ///
 /// A primary first gives the leadership to a successor, who has everything committed. The copy itself goes when another primary is
 /// heard of: until then it may be the only one, and all of it but the damaged batch is still good.

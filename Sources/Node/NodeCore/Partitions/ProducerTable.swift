@@ -76,7 +76,7 @@ package struct ProducerTable: Equatable, Sendable {
         return evictionMark + found.suffix(WireLimits.producersMax - evictionMark.count)
     }
 
-    /// `evictedMs` is stored and shipped as the position of a batch without offsets, which no log has. Earlier releases keep it as such.
+    /// `evictedMs` is stored and shipped as the position of a batch without offsets, which no log has.
     private var evictionMark: [ProducerPosition] {
         evictedMs == 0 ? [] : [.init(producerID: .max, sequence: 0, count: 0, baseOffset: 0, appendedMs: evictedMs)]
     }

@@ -209,7 +209,4 @@ package enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
         // end of generated
         }
     }
-
-    /// Whether only peers with the feature `observation` know it.
-    package var isObservation: Bool { rawValue >= MessageType.ping.rawValue }
 }

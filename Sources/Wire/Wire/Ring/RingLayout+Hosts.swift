@@ -58,7 +58,7 @@ extension RingLayout {
 }
 
 extension Ring {
-    /// Whether the layout in force or the acceptors were chosen by a node without the feature `hosts`, and differ for it.
+    /// Whether the layout in force or the acceptors were chosen by a release that knew no hosts, and differ for it.
     package var ignoresHosts: Bool {
         layout.usesHosts
             && !(PlacementRule.allCases.contains(where: layout.follows)
