@@ -1,7 +1,6 @@
 """Tasks, workflows, remote control and events, with two workers that all tests share."""
 
 import contextlib
-import dataclasses
 import random
 import signal
 import time
@@ -192,11 +191,10 @@ def test_a_chord_is_sent_and_awaited_in_few_requests(served, monkeypatch):
 
 
 def test_a_gateway_that_cannot_wait_is_polled(served, monkeypatch):
-    def as_older(pool, request):
-        return send(pool, dataclasses.replace(request, body=request.body and request.body.replace(b'"wait_ms"', b'"new_wait_ms"')))
+    def refuse_wait(*_):
+        raise stormo.Unavailable("503", {"code": "overloaded"})
 
-    send = Pool.send
-    monkeypatch.setattr(Pool, "send", as_older)
+    monkeypatch.setattr(_polling, "await_change", refuse_wait)
     monkeypatch.setattr(_polling, "_polls_until", {})
     assert jobs.echo.apply_async([1], countdown=0.5).get(WAIT) == 1 and _polling._polls_until
 

@@ -326,7 +326,7 @@ def get_many(session: Session, keys: Iterable[str], *, timeout: float | None = N
 
 
 def await_change(session: Session, versions: dict[str, str | None], wait: float) -> Plan[dict[str, Entry]]:
-    """Works like `get_many`, once one of the first 1,000 keys has another version or after `wait` seconds. Needs 0.6.0."""
+    """Works like `get_many`, once one of the first 1,000 keys has another version or after `wait` seconds."""
     known = {"versions": list(versions.values())[:KEYS_PER_READ], "wait_ms": round(wait * 1000)}
     return _read_many(session, list(versions), wait, known)
 
