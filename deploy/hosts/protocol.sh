@@ -73,12 +73,20 @@ control() { # NAME VERB PATTERN: starts or stops those of a host's services that
 }
 
 stopWorkers() { control "$1" stop 'backup|agent'; }
-stopGateway() { control "$1" stop gateway; }
 stopNodes() { control "$1" stop node; }
 startNodes() { control "$1" start node; }
 startGateway() { control "$1" start gateway; }
 startWorkers() { control "$1" start 'backup|agent'; }
 endPendingRestart() { on "$1" 'rm -f "$1"' "$pending" < /dev/null; }
+
+# Once its port is closed, a gateway's requests end within moments, but idle TLS connections can keep it for five more seconds. Clients
+# wait during those, and the gateway stores nothing itself.
+stopGateway() { # NAME
+  grep -qx stormo-gateway "$temporary/units.$1" || return 0
+  on "$1" 'systemctl stop --no-block stormo-gateway || exit
+    while [ $SECONDS -lt 30 ] && (: <> "/dev/tcp/${1//[][]/}/$2") 2> /dev/null; do sleep 0.1; done
+    sleep 0.3; systemctl kill --signal=KILL stormo-gateway 2> /dev/null; systemctl stop stormo-gateway' "$gatewayHost" "$gatewayPort" < /dev/null
+}
 
 # Clients wait from the gateways' stop until their start, so whatever may be slow happens outside of that time.
 restartTogether() { # OLD-HOSTS…
