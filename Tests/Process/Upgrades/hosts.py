@@ -34,7 +34,7 @@ def restart(processes: list[kit.Process], program: str, waits_for_all: bool = Fa
 
 
 class Hosts:
-    def __init__(self, folder: Path, program: str, nodes: int = 3, gateways: int = 1) -> None:
+    def __init__(self, folder: Path, program: str, nodes: int = 3, gateways: int = 1, has_tls: bool = False) -> None:
         self.folder, addresses = folder, launcher.free_addresses(nodes)
         self.seeds = ",".join(addresses)
         self.nodes = [
@@ -42,10 +42,16 @@ class Hosts:
             for n, address in enumerate(addresses, 1)
         ]
         listening = launcher.free_addresses(gateways)
-        self.urls = [f"http://{address}" for address in listening]
+        self.urls = [f"{'https' if has_tls else 'http'}://{address}" for address in listening]
+        tls, self._trust = [], {}
+        if has_tls:
+            kit.run(program, "cert", "init", cwd=folder)
+            kit.run(program, "cert", "node", "host", "127.0.0.1", cwd=folder)
+            tls = ["--certificate", folder / "host/stormo.crt", "--key", folder / "host/stormo.key"]
+            self._trust = dict.fromkeys(("CA", "DENO_CERT"), str(folder / "host/ca.crt"))
         self.gateways = [
             kit.Process(
-                [*launcher.gateway_command(program, address, self.seeds), "--name", f"g{n}"], folder / f"g{n}.log", ADMIN_TOKEN=kit.TOKEN
+                [*launcher.gateway_command(program, address, self.seeds), "--name", f"g{n}", *tls], folder / f"g{n}.log", ADMIN_TOKEN=kit.TOKEN
             )
             for n, address in enumerate(listening, 1)
         ]
@@ -101,7 +107,7 @@ class Hosts:
     def calls(self, python_seconds_max: float, deno_seconds_max: float) -> Iterator[None]:
         """Runs calls.py and calls.mjs during the block, and requires that both succeed."""
         deno = ["deno", "run", "--no-config", "--allow-all", HERE / "calls.mjs", kit.PROJECT / "clients/typescript/src/index.ts"]
-        variables = {"TOKEN": kit.TOKEN, "DENO_DIR": str(self.folder / "deno")}
+        variables = {"TOKEN": kit.TOKEN, "DENO_DIR": str(self.folder / "deno"), **self._trust}
         programs = [
             self.start("python", sys.executable, HERE / "calls.py", "python", python_seconds_max, *self.urls, **variables),
             self.start("typescript", *deno, "typescript", deno_seconds_max, *self.urls, **variables),

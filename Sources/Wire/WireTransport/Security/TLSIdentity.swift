@@ -1,4 +1,5 @@
 package import Certificates
+import NIOCore
 package import NIOSSL
 
 /// The certificate of this process with its key, and by whom those of others must be issued.
@@ -65,7 +66,10 @@ package struct TLSIdentity: Sendable {
             connecting = try NIOSSLContext(configuration: client)
             var server = TLSConfiguration.makeServerConfiguration(certificateChain: own, privateKey: ownKey)
             server.minimumTLSVersion = .tlsv12
-            serving = try NIOSSLContext(configuration: server)
+            var https = server
+            // An HTTP client does not read its idle connections, so it never answers a `close_notify`. A stopping gateway waits this long.
+            https.shutdownTimeout = .milliseconds(250)
+            serving = try NIOSSLContext(configuration: https)
             server.minimumTLSVersion = .tlsv13
             server.verifySignatureAlgorithms = Self.signatureAlgorithms
             server.trustRoots = .certificates(roots)
