@@ -232,7 +232,9 @@ extension ProcessTests {
                 #expect(different.status == 422 && different.code == "idempotency_key_reused", "\(different)")
                 let elsewhere = try await other.call(
                     "POST", "/topics/orders/records", #"{"records":[{"value":1}]}"#, headers: key)
-                #expect(elsewhere.status == 422 && elsewhere.code == "idempotency_key_reused", "\(elsewhere)")
+                #expect(elsewhere.code == "topic_not_found", "an order claims no key: \(elsewhere)")
+                let later = try await other.call("POST", "/deliveries", order, headers: key)
+                #expect(later.status == 200 && later.json["id"].text == id, "\(later)")
 
                 for round in 0..<5 {
                     let answers = try await withThrowingTaskGroup(of: HTTPAnswer.self) { group in

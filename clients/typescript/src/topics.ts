@@ -58,7 +58,7 @@ export interface FollowOptions extends Abortable {
   after?: string;
   /** Takes the error for a gap, so that the stream continues instead of throwing it. */
   onLoss?: (loss: RecordsLost) => void;
-  /** Yields only the records that have exactly this key. A gateway before 0.8.0 refuses it, which throws Refused. */
+  /** Yields only the records that have exactly this key. */
   key?: string;
 }
 

@@ -289,8 +289,7 @@ def follow(
     """Yields the records of all partitions without end, and without loss or repetition when a gateway fails.
 
     It begins after the position `after`, or else at `start` as of the first iteration. A gap raises RecordsLost, unless
-    `on_loss` takes the exception instead. With `key` it yields only the records that have exactly this key. A gateway
-    before 0.8.0 refuses `key`, which raises Refused.
+    `on_loss` takes the exception instead. With `key` it yields only the records that have exactly this key.
     """
     # Any other object would be printed into the URL, and the stream would wait for a key that no record has.
     if not isinstance(key, str | None):
