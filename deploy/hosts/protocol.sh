@@ -66,17 +66,16 @@ prepareHost() { # NAME
   presentUnits "$1" > "$temporary/units.$1"
 }
 
-control() { # NAME VERB PATTERN: starts or stops those of a host's services that match
+control() { # NAME PATTERN SCRIPT: runs the script with those of a host's services that match, if there are any
   local matching
-  mapfile -t matching < <(grep -E "^stormo-($3)" "$temporary/units.$1")
-  [ ${#matching[@]} = 0 ] || on "$1" 'systemctl "$@"' "$2" "${matching[@]}" < /dev/null
+  mapfile -t matching < <(grep -E "^stormo-($2)" "$temporary/units.$1")
+  [ ${#matching[@]} = 0 ] || on "$1" "$3" "${matching[@]}" < /dev/null
 }
 
-stopWorkers() { control "$1" stop 'backup|agent'; }
-stopNodes() { control "$1" stop node; }
-startNodes() { control "$1" start node; }
-startGateway() { control "$1" start gateway; }
-startWorkers() { control "$1" start 'backup|agent'; }
+stopWorkers() { control "$1" 'backup|agent' 'systemctl stop "$@"'; }
+# The service manager starts a gateway after its host's node, and the gateway listens only once it reaches the cluster.
+startServers() { control "$1" 'node|gateway' 'systemctl start "$@"'; }
+startWorkers() { control "$1" 'backup|agent' 'systemctl start "$@"'; }
 endPendingRestart() { on "$1" 'rm -f "$1"' "$pending" < /dev/null; }
 
 # Once its port is closed, a gateway's requests end within moments, but idle TLS connections can keep it for five more seconds. Clients
@@ -88,6 +87,12 @@ stopGateway() { # NAME
     sleep 0.3; systemctl kill --signal=KILL stormo-gateway 2> /dev/null; systemctl stop stormo-gateway' "$gatewayHost" "$gatewayPort" < /dev/null
 }
 
+# The last node would try for two seconds to hand its partitions over. All that it has confirmed is on its disk.
+stopNodes() { # NAME
+  control "$1" node 'timeout 0.6 systemctl stop "$@"; code=$?; [ $code = 124 ] || exit $code
+    systemctl kill --signal=KILL "$@" 2> /dev/null; systemctl stop "$@"'
+}
+
 # Clients wait from the gateways' stop until their start, so whatever may be slow happens outside of that time.
 restartTogether() { # OLD-HOSTS…
   local step name node
@@ -96,7 +101,7 @@ restartTogether() { # OLD-HOSTS…
     together $step "$@" || fail "not all services could be stopped, and the cluster may be down: run this again"
   done
   # What fails to start is reported later, after everything else has had its chance.
-  for step in startNodes startGateway startWorkers; do together $step "${installed[@]}" || true; done
+  for step in startServers startWorkers; do together $step "${installed[@]}" || true; done
   for name in "${installed[@]}"; do
     hasNodes "$name" || continue
     for node in $(nodesOf "$name"); do ! grep -qx "$(unitOf "$node")" "$temporary/units.$name" || awaitNode "$node"; done
