@@ -28,10 +28,11 @@ TIERS = {
 # sweep keeps two cores busy by itself, and its own reads must succeed. Compressing the Debian package takes both cores too.
 # The dashboards are drawn in software, while the simulators run at sixty times their speed.
 # Ten thousand watches must resume within ten seconds. Views rightly blame a node that gets no CPU time, and so does `doctor` in Sites.
+# A detector must publish twelve thousand alerts within ninety seconds.
 # A restart of everything must pause calls for at most five seconds.
 ALONE = (
     "Outages/", "Views/", "Sites/", "Upgrade/sites", "Upgrade/views", "Streams/watches", "RetrySweep/whole", "PackageTests", "DashboardTests",
-    "Restart", "Upgrade/programs", "Upgrade/installer", "Upgrade/soak",
+    "EnergyTests", "Restart", "Upgrade/programs", "Upgrade/installer", "Upgrade/soak",
 )
 
 
