@@ -98,10 +98,14 @@ export function explainProblem(problem, fieldName = (path) => path) {
 /** A status line, and a function that runs some work and shows there the text that it returns, or its problem. */
 export function statusLine(fieldName) {
     const node = el("p", { role: "status" });
+    let latest = 0;
     async function run(work) {
+        const turn = ++latest;
         Object.assign(node, { className: "muted", textContent: "Working…" });
         try {
-            node.textContent = await work() ?? "";
+            const text = await work() ?? "";
+            // A slow load must not erase the refusal of a later submission.
+            if (turn === latest) node.textContent = text;
         } catch (problem) {
             Object.assign(node, { className: "form-error", textContent: explainProblem(problem, fieldName) });
         }
