@@ -20,7 +20,8 @@ class Upgrade(Run):
 
     async def _disturb(self):
         say(f"the loads use the package in {stormo.__path__[0]}")
-        for names in self.cluster.upgrade_steps(self.options.program):
+        steps = self.cluster.upgrade_steps(self.options.program)
+        for names in steps:
             began, self.is_disturbed, name = time.time(), True, ", ".join(names)
             await self._upgrade(names)
             expected = ["different_versions"] if name in NODES[:-1] else []
@@ -30,8 +31,8 @@ class Upgrade(Run):
             await self._require_or_abort(f"after {name}", functools.partial(self._stalled_work, time.monotonic()))
             say(f"{name}: upgraded, and all work has resumed after {time.time() - began:.0f} s")
         for load in self._loads.values():
-            # A topic with two replicas needs both.
-            if load.last_error and not load.fragile_activities:
+            # A topic with two replicas needs both. The SQS client retries too briefly to outlast a restart of everything.
+            if load.last_error and not load.fragile_activities and (load.name != "sqs" or len(steps) > 1):
                 self.verdict.fail(load.name, f"a client has seen an error: {load.last_error!r}")
 
     async def _upgrade(self, names):

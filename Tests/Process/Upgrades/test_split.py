@@ -99,6 +99,9 @@ def test_five_nodes_that_are_upgraded_one_at_a_time_lose_nothing(start_hosts: Ca
             restart([node, hosts.gateways[0]] if index == 0 else [node], kit.BINARY)
             require_advice(hosts, [f"n{number}" for number in range(index + 2, 6)])
             ledger.wait_for_progress(is_split=True)
+        # With one old node left, the new side has the majority of everything.
+        ledger.wait_for_progress()
+        kit.eventually(lambda: {"no_quorum", "no_data"}.isdisjoint(problem["kind"] for problem in hosts.status()["problems"]))
         assert [process.exit_code for process in (*hosts.nodes[:-1], hosts.gateways[0])] == [None] * 5
         # The older side may have given up by now.
         for process in (hosts.nodes[-1], hosts.gateways[-1]):
