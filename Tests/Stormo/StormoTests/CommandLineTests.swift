@@ -57,10 +57,10 @@ import Wire
         } throws: { StormoCommand.exitCode(for: $0).rawValue == CommandExit.usage }
     }
 
-    @Test func `help reports every flag, its default and its range`() {
+    @Test func `help reports every flag that users need, its default and its range`() {
         let help = StormoCommand.helpMessage(for: NodeCommand.Run.self, columns: 200)
         for definition in NodeCommand.Scope.definitions where definition.channels.contains(.flag) {
-            #expect(help.contains(definition.flag), "\(definition.key)")
+            #expect(help.contains("  \(definition.flag)") != definition.isForTests, "\(definition.key)")
         }
         #expect(help.contains("1 to 1024 tokens; default 64"))
         #expect(!help.contains("--secret "))
