@@ -9,7 +9,9 @@ import select
 import signal
 import socket
 import ssl
+import threading
 import time
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import httpx
 import kit
@@ -173,6 +175,72 @@ def test_a_conditional_put_whose_response_is_lost_is_not_repeated(secure, client
     assert (status, len(heads)) == (502, 1)
     assert re.findall(rb"(?i)\nx-forwarded-for: (.*)\r", heads[0]) == [b"127.0.0.1"]
     assert client.get(key).value == "ada"
+
+
+class DyingGateway(BaseHTTPRequestHandler):
+    """Passes the checks, and closes the connection of any other request without a response."""
+
+    def do_GET(self):
+        self.rfile.read(int(self.headers.get("Content-Length", "0")))
+        if self.path != "/ready":
+            self.server.arrivals.append(self.path)
+            return
+        self.send_response_only(204 if self.command == "OPTIONS" else 200)
+        self.send_header("X-Served-By", self.server.name)
+        self.end_headers()
+
+    do_OPTIONS = do_POST = do_PUT = do_DELETE = do_GET
+
+
+@pytest.fixture(scope="module")
+def before_dying_gateways(tmp_path_factory):
+    """Yields a client of HAProxy, and the targets that have reached its gateways."""
+    folder, arrivals, ports = tmp_path_factory.mktemp("dying"), [], [kit.free_port(), kit.free_port()]
+    proxies.make_certificates(folder)
+    tls = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
+    tls.load_cert_chain(folder / "stormo.pem")
+    with contextlib.ExitStack() as stack:
+        for number, port in enumerate(ports):
+            server = stack.enter_context(ThreadingHTTPServer(("127.0.0.1", port), DyingGateway))
+            server.socket, server.arrivals, server.name = tls.wrap_socket(server.socket, server_side=True), arrivals, f"g{number}"
+            threading.Thread(target=server.serve_forever, daemon=True).start()
+            stack.callback(server.shutdown)
+        yield stack.enter_context(proxies.running("haproxy", folder, ports)), arrivals
+
+
+@pytest.mark.parametrize(
+    ("request_line", "headers", "is_repeated"),
+    [
+        ("PUT /kv/cameras/7", {"If-None-Match": "*"}, False),
+        ("PUT /kv/cameras/7/stream", {"If-None-Match": "*"}, False),
+        ("DELETE /kv/night/watch", {"If-Match": '"v"'}, False),
+        ("DELETE /floors/3", {"If-Match": '"v"'}, False),
+        ("PUT /kv/cameras/7/stream", {"Idempotency-Scope": "caller"}, False),
+        ("POST /kv/increment", {"Accept": "text/event-stream"}, False),
+        ("POST /lock/acquire?wait_ms=1", {}, False),
+        ("POST /imports", {}, False),
+        ("POST /receive", {"Idempotency-Scope": "caller"}, False),
+        ("PUT /kv/cameras/7/stream", {}, True),
+        ("GET /topics/t/stream", {"If-None-Match": '"v"'}, True),
+        ("POST /kv/increment", {"Idempotency-Key": "k"}, True),
+        ("POST /imports", {"Idempotency-Key": "k"}, True),
+        ("POST /queues/q/ack", {}, True),
+        ("POST /queues/q/receive", {}, True),
+        ("POST /", {"X-Amz-Target": "AmazonSQS.ReceiveMessage"}, True),
+    ],
+)
+def test_every_backend_of_haproxy_repeats_only_what_cannot_act_twice(before_dying_gateways, request_line, headers, is_repeated):
+    proxy, arrivals = before_dying_gateways
+    arrivals.clear()
+    assert proxy.request(*request_line.split(), headers=headers | {"Connection": "close"}).status_code == 502
+    assert len(arrivals) == (4 if is_repeated else 1)
+
+
+def test_stormo_up_has_the_shipped_rules_for_retries_and_routing():
+    def rules(path):
+        return re.findall(r"(?m)^ *((?:backend|use_backend|http-request (?:set-var|disable-l7-retry))\b(?! relay).*)", path.read_text())
+
+    assert rules(kit.PROJECT / "Sources/Stormo/Stormo/Up/Balancer.swift") == rules(kit.PROJECT / "deploy/haproxy/haproxy.cfg")
 
 
 def test_a_write_passes_a_dead_gateway_with_its_path_and_body(proxy, secure, client, kind):

@@ -91,9 +91,13 @@ struct Balancer: Sendable {
 
             frontend http
                 bind 127.0.0.1:\(ports.first ?? 0)\(limits ?? "")
+                http-request set-var(txn.is_sqs_receive) bool(true) if { req.hdr(X-Amz-Target) AmazonSQS.ReceiveMessage } || { req.hdr(Content-Type) -m beg application/x-www-form-urlencoded } { req.body_param(Action) -m str ReceiveMessage }
+                http-request disable-l7-retry if METH_POST !{ req.hdr(Idempotency-Key) -m found } !{ path_end /telemetry /mission /readings /mark_read /acknowledge /cancel /receive /ack /nack /extend /reject } !{ var(txn.is_sqs_receive) -m bool }
+                http-request disable-l7-retry if !METH_GET { req.hdr(If-Match) -m found } or !METH_GET { req.hdr(If-None-Match) -m found }
+                http-request disable-l7-retry if { req.hdr(Idempotency-Scope) -m found }
                 use_backend streams if { req.hdr(Accept) -m sub text/event-stream } || { path_end /stream /missions /watch /receive } || { url_param(wait_ms) -m found }
                 use_backend streams if { path /lock/acquire } { req.body -m sub wait_ms }
-                use_backend sqs-receives if { req.hdr(X-Amz-Target) AmazonSQS.ReceiveMessage } || { req.hdr(Content-Type) -m beg application/x-www-form-urlencoded } { req.body_param(Action) -m str ReceiveMessage }
+                use_backend sqs-receives if { var(txn.is_sqs_receive) -m bool }
                 use_backend sqs if { req.fhdr(Authorization) -m beg AWS4- }
                 use_backend slow if !METH_GET { path_beg /imports } || { method DELETE } { path_beg /floors/ }
                 use_backend slow if { path /admin/destinations/test /building/report /fleet/ground /fleet/recall /fleet/resume }
@@ -103,9 +107,6 @@ struct Balancer: Sendable {
                 balance roundrobin
                 option httpchk GET /ready
                 http-check expect status 200
-                http-request disable-l7-retry if { req.hdr(Idempotency-Scope) -m found }
-                http-request disable-l7-retry if METH_POST !{ req.hdr(Idempotency-Key) -m found } !{ path_end /telemetry /mission /readings /mark_read /acknowledge /cancel /ack /nack /extend /reject }
-                http-request disable-l7-retry if !METH_GET { req.hdr(If-Match) -m found } or !METH_GET { req.hdr(If-None-Match) -m found }
                 default-server check inter 500ms fall 1 rise 2 maxconn 4000
             \(servers.joined(separator: "\n"))
 
@@ -113,10 +114,8 @@ struct Balancer: Sendable {
                 balance roundrobin
                 timeout server 10m
                 retry-on conn-failure empty-response 503
-                http-request disable-l7-retry if METH_POST !{ req.hdr(Idempotency-Key) -m found }
                 option httpchk GET /ready
                 http-check expect status 200
-                http-request disable-l7-retry if { req.hdr(Idempotency-Scope) -m found }
                 default-server check inter 500ms fall 1 rise 2 maxconn 4000
             \(servers.joined(separator: "\n"))
 
@@ -145,10 +144,8 @@ struct Balancer: Sendable {
             backend streams
                 balance roundrobin
                 timeout server 75s
-                http-request disable-l7-retry if { path /lock/acquire } !{ req.hdr(Idempotency-Key) -m found }
                 option httpchk GET /ready
                 http-check expect status 200
-                http-request disable-l7-retry if { req.hdr(Idempotency-Scope) -m found }
                 default-server check inter 500ms fall 1 rise 2 maxconn 16384 on-marked-down shutdown-sessions
             \(servers.joined(separator: "\n"))
 
