@@ -9,6 +9,22 @@ import * as stormo from "stormo";
 const kept = new Map();
 let client;
 
+/** A rival outdates the first decision, which acknowledges the job. */
+function decideTwice(job, second) {
+  const key = `${job.queue}/${job.offset}`;
+  const seconds = {
+    nothing: null,
+    write: { writes: [{ put: key, value: 2 }] },
+    commit: { acks: [job] },
+    conflict: { checks: [{ key, absent: true }], acks: [job] },
+  };
+  return client.transactWith([key], async (entry) => {
+    if (entry) return second in seconds ? seconds[second] : Promise.reject(new RangeError(second));
+    await client.put(key, 1);
+    return { acks: [job] };
+  });
+}
+
 async function act(job) {
   for (const action of job.attempt === 1 ? job.value.split(" ") : []) {
     if (action === "raise") throw new TypeError("bad job");
@@ -21,6 +37,7 @@ async function act(job) {
       const writes = [{ increment: job.queue, min: action === "commit" ? 0 : 99 }];
       await client.transact({ writes, acks: [job] }).catch(() => {});
     }
+    if (action.startsWith("outdated-")) await decideTwice(job, action.replace("outdated-", "")).catch(() => {});
     while (action === "hang" && !job.lost) await sleep(10);
   }
 }

@@ -149,6 +149,24 @@ class Python:
         else:
             self._client.transact_with([key], lambda entry: stormo.Changes(writes=[stormo.Put(key, entry.value + 1)]))
 
+    def _decide_twice(self, job, second):
+        """A rival outdates the first decision, which acknowledges the job."""
+        key = f"{job.queue}/{job.offset}"
+        seconds = {
+            "nothing": None,
+            "write": stormo.Changes(writes=[stormo.Put(key, 2)]),
+            "commit": stormo.Changes(acks=[job]),
+            "conflict": stormo.Changes(checks=[stormo.Absent(key)], acks=[job]),
+        }
+
+        def decide(entry):
+            if entry:
+                return seconds[second]
+            self._other.put(key, 1)
+            return stormo.Changes(acks=[job])
+
+        self._client.transact_with([key], decide)
+
     def _act(self, job):
         """Does what the words of a job say, in its first attempt."""
         for action in job.value.split() if job.attempt == 1 else []:
@@ -168,6 +186,9 @@ class Python:
                 case "commit" | "conflict":
                     with contextlib.suppress(stormo.Conflict):
                         self._client.transact(writes=[stormo.Increment(job.queue, min=0 if action == "commit" else 99)], acks=[job])
+                case _ if action.startswith("outdated-"):
+                    with contextlib.suppress(stormo.Conflict, LookupError):
+                        self._decide_twice(job, action.removeprefix("outdated-"))
                 case "hang":
                     kit.eventually(lambda: job.lost)
 

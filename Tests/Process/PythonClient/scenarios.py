@@ -340,6 +340,14 @@ def table(n):
             Step("discard", n, gives=3),
             Step("receive", n, wait=30, gives=[{"value": "reject", "id": "0@3", "offset": 3}]),
         ],
+        "a worker counts only the last decision of a transaction": [
+            *queue_of(n, "outdated-nothing", "outdated-write", "outdated-commit", "ack outdated-nothing raise", max_attempts=1),
+            Step("work", n, limit=4),
+            Step("describe_queue", n, gives={**EMPTY, "dead_open": 0}),
+            Step("publish_many", n, [NewRecord(job) for job in ("outdated-conflict", "outdated-error", "conflict outdated-nothing")]),
+            Step("work", n, limit=3),
+            Step("all", "peek", n, "dead", gives=[{"reason": re.compile("the transaction that")}] * 3, soon=True),
+        ],
         "a worker keeps to its priorities and its concurrency, and stops after its running job": [
             *queue_of(b, "normal", "stop slow", *["meet"] * 7),
             *queue_of(a, "urgent"),

@@ -34,6 +34,10 @@ const UNCOMMITTED: Settlement = { action: "nack", reason: "the transaction that 
 /** Links a job, and any copy of it, to its delivery. */
 const DELIVERY = Symbol("delivery");
 
+function deliveriesOf(messages: readonly Message[]): Delivery[] {
+  return messages.flatMap((message) => (message as { [DELIVERY]?: Delivery })[DELIVERY] ?? []);
+}
+
 /** The worker's side of one job. */
 export class Delivery {
   readonly job: Job;
@@ -43,6 +47,9 @@ export class Delivery {
   #loss?: Error;
   #default = NOT_STARTED;
   #chosen?: Settlement;
+  /** While `#chosen` is UNCOMMITTED: the number of transactions that have made it so, and the choice before them. */
+  #transactions = 0;
+  #chosenEarlier?: Settlement;
   #beganAt = Infinity;
   #isStale = false;
   #isCommitted = false;
@@ -81,11 +88,28 @@ export class Delivery {
 
   /** Runs a transaction, and keeps the worker from acknowledging its jobs, which would drop their effects if it fails. */
   static async acknowledgeBy<T>(transaction: () => Promise<T>, messages: readonly Message[]): Promise<T> {
-    const deliveries = messages.flatMap((message) => (message as { [DELIVERY]?: Delivery })[DELIVERY] ?? []);
-    for (const delivery of deliveries) if ((delivery.#chosen ?? DONE) === DONE) delivery.#chosen = UNCOMMITTED;
+    const deliveries = deliveriesOf(messages);
+    for (const delivery of deliveries) delivery.#joinTransaction();
     const result = await transaction();
     for (const delivery of deliveries) delivery.#isCommitted = true;
     return result;
+  }
+
+  /** Undoes `acknowledgeBy` for a refused transaction that a new decision has replaced. */
+  static withdrawAcks(messages: readonly Message[]): void {
+    for (const delivery of deliveriesOf(messages)) delivery.#leaveTransaction();
+  }
+
+  #joinTransaction(): void {
+    if ((this.#chosen ?? DONE) === DONE) [this.#transactions, this.#chosenEarlier, this.#chosen] = [0, this.#chosen, UNCOMMITTED];
+    this.#transactions += 1;
+  }
+
+  #leaveTransaction(): void {
+    this.#transactions -= 1;
+    if (this.#transactions > 0 || this.#chosen !== UNCOMMITTED) return;
+    this.#chosen = this.#chosenEarlier;
+    if (this.#isStale) this.markStale();
   }
 
   /** What the queue is told if the job ends now; undefined if a transaction has acknowledged it. */

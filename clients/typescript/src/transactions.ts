@@ -120,6 +120,7 @@ export function transact(
  * Reads keys at one moment, and commits the changes that `decide` returns unless one of the keys has changed meanwhile.
  * `decide` gets one entry per key, and may return null to change nothing. It runs again whenever another client wrote first, so it
  * must have no side effects. Throws Conflict if that goes on for most of the timeout, or if the changes themselves are refused.
+ * Only the `acks` of the last run count.
  */
 export async function transactWith(
   this: Connected,
@@ -129,10 +130,14 @@ export async function transactWith(
 ): Promise<Committed> {
   const session = this.session.limited({ timeout: options?.timeout ?? this.session.timeout });
   const deadline = now() + session.timeout * CONFLICTS_SHARE;
+  let acks: readonly Message[] = [];
   for (let conflicts = 0;; conflicts += 1) {
     const seen = await transact.call({ session }, { reads: keys });
     const changes = await session.callApplication(() => decide(...seen.reads));
+    // Not earlier: if this run fails before its decision, the jobs of the outdated one must still be delivered again.
+    Delivery.withdrawAcks(acks);
     if (!changes) return seen;
+    acks = changes.acks ?? [];
     const own = changes.checks ?? [];
     const guards = seen.reads.map((entry, index): Check => entry ?? { key: keys[index], absent: true });
     try {

@@ -33,6 +33,8 @@ class Progress:
         self.began_at: float | None = None
         self._default = _NOT_STARTED
         self._chosen: Settlement | None = None
+        # While `_chosen` is _UNCOMMITTED: the number of transactions that have made it so, and the choice before them.
+        self._transactions: tuple[int, Settlement | None] = (0, None)
         self._is_given_up = False
         self._is_stale = False
         self._is_committed = False
@@ -110,7 +112,15 @@ class Progress:
 
     def join_transaction(self) -> None:
         if self._chosen in (None, _DONE):
-            self._chosen = _UNCOMMITTED
+            self._transactions, self._chosen = (0, self._chosen), _UNCOMMITTED
+        count, earlier = self._transactions
+        self._transactions = (count + 1, earlier)
+
+    def leave_transaction(self) -> None:
+        count, earlier = self._transactions
+        self._transactions = (count - 1, earlier)
+        if count == 1 and self._chosen is _UNCOMMITTED:
+            self._chosen = earlier
 
     def mark_committed(self) -> None:
         self._is_committed = True
@@ -150,10 +160,20 @@ def overdue(time_limit: float) -> str:
 
 def acknowledged_by(transaction: Plan[Document], messages: list[Message]) -> Plan[Document]:
     """Runs a transaction, and keeps the worker from acknowledging its jobs, which would drop their effects if it fails."""
-    jobs = [message._progress for message in messages if isinstance(message, Job)]
+    jobs = _progress_of(messages)
     for job in jobs:
         job.join_transaction()
     document = yield from transaction
     for job in jobs:
         job.mark_committed()
     return document
+
+
+def withdraw_acks(messages: list[Message]) -> None:
+    """Undoes `acknowledged_by` for a refused transaction that a new decision has replaced."""
+    for job in _progress_of(messages):
+        job.leave_transaction()
+
+
+def _progress_of(messages: list[Message]) -> list[Progress]:
+    return [message._progress for message in messages if isinstance(message, Job)]

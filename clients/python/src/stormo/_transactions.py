@@ -9,7 +9,7 @@ from typing import Any, TypeAlias
 from ._documents import Document, present, value_member
 from ._effects import Plan, Wait
 from ._errors import Conflict
-from ._jobs import acknowledged_by
+from ._jobs import acknowledged_by, withdraw_acks
 from ._keys import Delete, Entry, Put, entry_of
 from ._locks import Lock
 from ._queues import Message
@@ -179,18 +179,22 @@ def transact_with(
     `decide` is a plain function with one argument per key: its `Entry`, or None. It may return None to change nothing. It
     runs again whenever another client wrote first, so it must have no side effects. Raises Conflict if that goes on for
     most of the timeout, or if the changes themselves are refused. The result's `reads` are the last arguments of `decide`.
-    `wait_for_records` is as in `transact`.
+    `wait_for_records` is as in `transact`. Only the `acks` of the last run count.
     """
     session = session.limited(session.timeout if timeout is None else timeout)
     keys = _key_list(keys)
     deadline = session.runtime.now() + session.timeout * CONFLICTS_SHARE
+    acks: list[Message] = []
     for conflicts in itertools.count():
         seen = yield from transact(session, reads=keys, wait_for_records=wait_for_records)
-        if (changes := session.call_application(decide, *seen.reads)) is None:
-            return seen
-        if not isinstance(changes, Changes):
+        changes = session.call_application(decide, *seen.reads)
+        if not isinstance(changes, Changes | None):
             raise TypeError(f"the function must return stormo.Changes or None, not {type(changes).__name__}")
-        checks = list(changes.checks)
+        # Not earlier: if this run fails before its decision, the jobs of the outdated one must still be delivered again.
+        withdraw_acks(acks)
+        if changes is None:
+            return seen
+        checks, acks = list(changes.checks), list(changes.acks)
         guards = {f"checks[{len(checks) + index}]" for index in range(len(keys))}
         checks += [HasVersion(key, entry.version) if entry else Absent(key) for key, entry in zip(keys, seen.reads, strict=True)]
         try:
@@ -199,7 +203,7 @@ def transact_with(
                 checks=checks,
                 writes=changes.writes,
                 records=changes.records,
-                acks=changes.acks,
+                acks=acks,
                 cancels=changes.cancels,
                 wait_for_records=wait_for_records,
             )
