@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import test from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import * as stormo from "stormo";
 
 /** A client whose requests get the next outcome, and then the last one again. */
@@ -104,6 +105,36 @@ test("a quiet stream resumes at its keep-alive, and an older gateway ends it", a
   await assert.rejects(client.follow("t", { key: null }).next(), stormo.Refused);
   assert.equal(new URL(sent.at(-1).url).search, "?from=latest");
   assert.throws(() => client.follow("t", { key: 1042 }), /key must be of type string/);
+});
+
+const recordEvent = (members = '"value":1') => `id: 6\nevent: record\ndata: {"partition":0,"offset":5,${members}}\n\n`;
+const slowly = (outcome) => () => sleep(600).then(outcome);
+const ticket = json({ url: "/u", expires_at: "1970-01-01T00:16:41.000Z" });
+const positions = (sent) => sent.map(({ url, headers }) => url.endsWith("/stream-tickets") ? "ticket" : headers["Last-Event-ID"]);
+
+test("a stream that opens late begins at its first iteration, by the time of the cluster", async () => {
+  const { client, sent } = scripted(slowly(bytewise("id: 9\n\n")), ticket, bytewise("id: 5\n\n"), bytewise(recordEvent()));
+  const began = performance.now();
+  await client.follow("t").next();
+  const [first, asked, moment, resumed] = positions(sent);
+  assert.deepEqual([first, asked, moment[0], resumed], [undefined, "ticket", "@", "5"]);
+  assert.ok(moment.slice(1) <= 999 && moment.slice(1) >= Math.floor(1000 - (performance.now() - began) / 1000), moment);
+  await client.close();
+});
+
+test("a stream is kept if it opens at once or has its own start, and goes on without a ticket", async () => {
+  const events = bytewise(recordEvent());
+  for (const [outcomes, options, expected] of [
+    [[events], {}, [undefined]],
+    [[slowly(events)], { start: "earliest" }, [undefined]],
+    [[slowly(events)], { after: "4" }, ["4"]],
+    [[slowly(events), json({ code: "forbidden" }, 403), events], {}, [undefined, "ticket", undefined]],
+  ]) {
+    const { client, sent } = scripted(...outcomes);
+    await client.follow("t", options).next();
+    assert.deepEqual(positions(sent), expected);
+    await client.close();
+  }
 });
 
 test("a waiter keeps its place, and a hanging renewal loses the lock", async () => {

@@ -191,6 +191,42 @@ def test_a_stream_resumes_at_its_opening_position_and_outlasts_an_outage():
     assert script.time > script.session.timeout
 
 
+def record_event(members=b'"value":1'):
+    return b'id: 6\nevent: record\ndata: {"partition":0,"offset":5,"timestamp":"2026-01-01T00:00:00.000Z",%b}\n\n' % members
+
+
+def positions(script):
+    return [send.headers.get("Last-Event-ID") for _, send in script.sent if send.streams]
+
+
+TICKET = Response(200, None, b'{"url":"/u","expires_at":"1970-01-01T00:16:41.000Z"}')
+
+
+@pytest.mark.parametrize("delay", [[REFUSED] * 6, [REFUSED] * 40, [stream()]], ids=["short", "long", "cut before the opening"])
+def test_a_stream_that_opens_late_begins_at_its_first_iteration_by_the_time_of_the_cluster(delay):
+    script = Script(*delay, stream(b"id: 9\n\n"), TICKET, stream(b"id: 5\n\n"), stream(record_event()))
+    records = _topics.follow(script.session, "t")
+    script.time = 50
+    next(script.items(records))
+    [asked_at] = [time for time, send in script.sent if send.target == "/stream-tickets"]
+    assert positions(script)[-3:] == [None, f"@{int(1000 - (asked_at - 50))}", "5"]
+
+
+@pytest.mark.parametrize(
+    ("delay", "options"), [([], {}), ([REFUSED], {}), ([REFUSED] * 9, {"start": "earliest"}), ([REFUSED] * 9, {"after": "4"})]
+)
+def test_a_stream_that_opens_at_once_or_has_its_own_start_is_kept(delay, options):
+    script = Script(*delay, stream(record_event()))
+    next(script.items(_topics.follow(script.session, "t", **options)))
+    assert positions(script) == [options.get("after")] * (len(delay) + 1) == [options.get("after")] * len(script.sent)
+
+
+def test_a_late_stream_that_gets_no_ticket_warns_and_goes_on(caplog):
+    script = Script(*[REFUSED] * 9, stream(), problem(403, "forbidden"), stream(record_event()))
+    next(script.items(_topics.follow(script.session, "t")))
+    assert set(positions(script)) == {None} and "skips what was published" in caplog.text
+
+
 def test_a_quiet_stream_resumes_at_its_keep_alive_and_an_older_gateway_ends_it():
     # The second connection ends before the `reset` that would explain its opening position.
     script = Script(stream(b"retry: 2000\nid: 5\n\n", b"id: 8\n\n"), stream(b"retry: 2000\nid: 0\n\n"), problem(422, "invalid_parameter"))

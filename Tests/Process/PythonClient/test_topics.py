@@ -1,8 +1,14 @@
+import contextlib
 import itertools
+import time
 
+import callers
+import drivers
+import kit
 import pytest
 import stormo
-from kit import in_background
+from kit import eventually, in_background
+from stormo._streams import PROMPT_FAILOVER
 
 
 def test_records_round_trip(client, topic):
@@ -72,3 +78,22 @@ def test_a_saved_position_continues_and_a_gap_is_reported(plain, topic):
     assert first(after=loss.value.position).value == "new"
     losses = []
     assert (first(after=position, on_loss=losses.append).value, len(losses)) == ("new", 1)
+
+
+@pytest.mark.parametrize("package", ["sync", "asyncio", "node"])
+def test_a_stream_has_what_is_published_while_it_first_connects(cluster, other, node_project, topic, package):
+    shells = {"sync": stormo.Client, "asyncio": kit.Blocking}
+    driver = drivers.Python(shells[package], None) if package in shells else drivers.TypeScript(["node"], node_project)
+    other.publish(topic, "old")
+    # A position by time has whole seconds, and the request for that time adds its own delay.
+    time.sleep(3)
+    with contextlib.closing(driver), contextlib.closing(callers.ScriptedProxy(cluster.gateways[1])) as outage:
+        outage.rule = lambda _: outage.released.wait() and None
+        driver.perform("connect", [[outage.url, cluster.urls[1]]], {})
+        driver.perform("follow", [topic], {}, "records")
+        first = in_background(lambda: driver.perform("next", [drivers.Kept("records")], {}))
+        eventually(lambda: outage.seen)
+        other.publish(topic, "meanwhile")
+        time.sleep(PROMPT_FAILOVER)
+        outage.released.set()
+        assert first()["gives"]["value"] == "meanwhile"

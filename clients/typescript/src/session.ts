@@ -81,6 +81,7 @@ export interface Reply {
   gateway: string;
   document: Document;
   stream?: Response;
+  isFirstAttempt: boolean;
 }
 
 /** The client, as its methods see it. */
@@ -327,7 +328,7 @@ export class Session {
         const { document, isSuccess } = this.#observe(outcome, streams);
         if (isSuccess) {
           this.#prefer(gateway);
-          return { gateway: gateway.url, document, stream: outcome.stream };
+          return { gateway: gateway.url, document, stream: outcome.stream, isFirstAttempt: !attempts };
         }
         problem = document;
       }

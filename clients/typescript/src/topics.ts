@@ -53,7 +53,7 @@ export interface TopicOptions {
 }
 
 export interface FollowOptions extends Abortable {
-  /** Where to begin without `after`, as of the first iteration. Default: `latest`. */
+  /** Where to begin without `after`, as of the first iteration; if connecting is slow, up to a second earlier. Default: `latest`. */
   start?: "latest" | "earliest";
   after?: string;
   /** Takes the error for a gap, so that the stream continues instead of throwing it. */
@@ -231,5 +231,6 @@ export function follow<T = Value>(
   }
   // A null from a program without types means no key, and must not become the text "null".
   const query = { from: start, key: key ?? undefined };
-  return subscribe(this.session, `${topicPath(topic)}/stream`, query, { resumePosition, translate }, signal);
+  const subscription = { startsNow: start === "latest", resumePosition, translate };
+  return subscribe(this.session, `${topicPath(topic)}/stream`, query, subscription, signal);
 }

@@ -94,6 +94,7 @@ class Reply:
     document: Document
     stream: object
     gateway: str
+    is_first_attempt: bool
 
 
 @dataclass(frozen=True)
@@ -278,7 +279,7 @@ class Session:
                 self._observe(response, document, is_success)
                 if is_success:
                     self._reach.preferred = index
-                    return Reply(document, response.stream, gateway)
+                    return Reply(document, response.stream, gateway, attempts is None)
                 outcome = response
             attempts = attempts or Attempts(self._gateways, index, request, key, deadline)
             self._record(attempts, index, outcome, document)

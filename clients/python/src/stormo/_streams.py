@@ -1,5 +1,6 @@
 """Server-Sent Events that continue at any gateway."""
 
+import math
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
@@ -8,7 +9,7 @@ from typing import Protocol, TypeVar
 
 from ._documents import Document, parse, parse_time, present
 from ._effects import Close, Disconnected, Emit, Plan, Read, Source, Wait, with_cleanup
-from ._errors import StormoError
+from ._errors import Refused, StormoError
 from ._interruptions import reraise_interruption
 from ._session import Request, Safety, Session, check_header, log, pause
 
@@ -17,6 +18,11 @@ T = TypeVar("T")
 
 # A value of 1 MiB takes at most 8 MiB as JSON.
 EVENT_BYTES_MAX = 16 << 20
+# A stream that opens within so many seconds has begun at once: at its first attempt, or after a failed one.
+PROMPT_OPENING = 0.5
+PROMPT_FAILOVER = 0.05
+# The shortest lifetime of a ticket, in seconds.
+TICKET_TTL_MIN = 1
 
 
 @dataclass(frozen=True)
@@ -82,15 +88,28 @@ class Subscription(Protocol[T_co]):
         """Returns the items that the application gets for an event. Unknown events have none."""
 
 
-def subscribe(session: Session, path: str, query: Mapping[str, object], subscription: Subscription[T]) -> Source[T]:
-    """Emits a stream's items without end, and reconnects whenever its connection ends."""
-    failures = 0
+def subscribe(
+    session: Session, path: str, query: Mapping[str, object], subscription: Subscription[T], *, starts_now: bool = False
+) -> Source[T]:
+    """Emits a stream's items without end, and reconnects whenever its connection ends.
+
+    With `starts_now`, a connection without a position begins at its own opening. If that is late, it is replaced by one that
+    begins at the first iteration.
+    """
+    failures, began_at, start, is_first_connection = 0, session.runtime.now(), None, True
     while True:
-        position = subscription.resume_position()
+        if (position := subscription.resume_position()) is None:
+            position = start
         headers = {} if position is None else {"Last-Event-ID": check_header("after", position)}
         request = Request("GET", path, Safety.READ, query=query, headers=headers, streams=True)
         reply = yield from session.outlast(f"the stream {path}", partial(session.send, request))
         opened_at = session.runtime.now()
+        delay_max = PROMPT_OPENING if is_first_connection and reply.is_first_attempt else PROMPT_FAILOVER
+        is_first_connection = False
+        if starts_now and position is None and opened_at - began_at > delay_max:
+            yield Close(reply.stream)
+            start, starts_now = (yield from _position_at(session, path, began_at)), False
+            continue
         try:
             yield from with_cleanup(_emit_items(reply.stream, subscription.translate), partial(_close, reply.stream))
         except Disconnected as failure:
@@ -100,6 +119,19 @@ def subscribe(session: Session, path: str, query: Mapping[str, object], subscrip
         # Only connections that end at once make the pause grow.
         failures = failures + 1 if session.runtime.now() - opened_at < 1 else 0
         yield Wait(pause(failures))
+
+
+def _position_at(session: Session, path: str, moment: float) -> Plan[str | None]:
+    """Returns the position of the whole second in which the monotonic `moment` lies.
+
+    A ticket's expiry shows the cluster's time of day. This host's clock, `Date` and `Stormo-Time` can each differ from that.
+    """
+    try:
+        ticket = yield from session.outlast(f"the stream {path}", partial(stream_ticket, session, path, ttl=TICKET_TTL_MIN))
+    except Refused as error:
+        log.warning("the stream %s skips what was published while it connected: %s", path, error)
+        return None
+    return f"@{math.floor(ticket.expires_at.timestamp() - TICKET_TTL_MIN - (session.runtime.now() - moment))}"
 
 
 def _emit_items(stream: object, translate: Callable[[ServerEvent], Sequence[T]]) -> Source[T]:

@@ -288,10 +288,12 @@ def follow(
 ) -> Source[StreamedRecord]:
     """Yields the records of all partitions without end, and without loss or repetition when a gateway fails.
 
-    It begins after the position `after`, or else at `start` as of the first iteration. A gap raises RecordsLost, unless
-    `on_loss` takes the exception instead. With `key` it yields only the records that have exactly this key.
+    It begins after the position `after`, or else at `start` as of the first iteration; if connecting is slow, up to a second
+    earlier. A gap raises RecordsLost, unless `on_loss` takes the exception instead. With `key` it yields only the records
+    that have exactly this key.
     """
     # Any other object would be printed into the URL, and the stream would wait for a key that no record has.
     if not isinstance(key, str | None):
         raise TypeError("a stream can follow only a key of text")
-    return subscribe(session, f"{topic_path(topic)}/stream", {"from": start, "key": key}, _Records(topic, after, on_loss))
+    path, query = f"{topic_path(topic)}/stream", {"from": start, "key": key}
+    return subscribe(session, path, query, _Records(topic, after, on_loss), starts_now=start == "latest")
