@@ -137,6 +137,16 @@ test("a stream is kept if it opens at once or has its own start, and goes on wit
   }
 });
 
+test("an event has the stored bytes", async () => {
+  for (const [members, text] of [['"value":[1,  2],"value_base64":"WzEsDQoyXQ=="', "[1,\r\n2]"], ['"value":[1,  2]', "[1,  2]"]]) {
+    const { client } = scripted(bytewise(recordEvent(members)), bytewise(`event: put\ndata: {"key":"k",${members}}\n\n`));
+    for (const { data, value } of [(await client.follow("t").next()).value, (await client.watch().next()).value.entry]) {
+      assert.deepEqual([new TextDecoder().decode(data), value], [text, [1, 2]]);
+    }
+    await client.close();
+  }
+});
+
 test("a waiter keeps its place, and a hanging renewal loses the lock", async () => {
   const later = (request) => request.url.endsWith("renew") ? hang(request) : Response.json({ token: "t" });
   const { client, sent } = scripted(json({ code: "lock_held", place: 17 }, 409), later);

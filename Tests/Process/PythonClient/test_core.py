@@ -227,6 +227,19 @@ def test_a_late_stream_that_gets_no_ticket_warns_and_goes_on(caplog):
     assert set(positions(script)) == {None} and "skips what was published" in caplog.text
 
 
+@pytest.mark.parametrize(
+    ("members", "data"),
+    [(b'"value":[1,  2],"value_base64":"WzEsDQoyXQ=="', b"[1,\r\n2]"), (b'"value":[1,  2]', b"[1,  2]")],
+    ids=["line breaks", "spaces"],
+)
+def test_an_event_has_the_stored_bytes(members, data):
+    records = Script(stream(record_event(members)))
+    changes = Script(stream(b'event: put\ndata: {"key":"k",%b,"version":"v"}\n\n' % members))
+    record = next(records.items(_topics.follow(records.session, "t")))
+    entry = next(changes.items(_watches.watch(changes.session))).entry
+    assert (record.data, record.value) == (entry.data, entry.value) == (data, [1, 2])
+
+
 def test_a_quiet_stream_resumes_at_its_keep_alive_and_an_older_gateway_ends_it():
     # The second connection ends before the `reset` that would explain its opening position.
     script = Script(stream(b"retry: 2000\nid: 5\n\n", b"id: 8\n\n"), stream(b"retry: 2000\nid: 0\n\n"), problem(422, "invalid_parameter"))
