@@ -12,6 +12,8 @@ struct IdempotentAnswers: Sendable {
     let client: StormoClient
     let kind: Operation.IdempotencyKey
     let isSoleAttempt: Bool
+    /// Whether the handler normally makes only writes that are bounded or fenced, which a short claim covers.
+    let expectsBoundedWrites: Bool
     /// Nil if every response must be stored before the client gets it.
     var deferred: DeferredAnswers?
 
@@ -22,7 +24,9 @@ struct IdempotentAnswers: Sendable {
         var acquisition = ClaimAcquisition(
             ClaimTerms(
                 request: XXH64.hash(request), random: (.random(in: 0 ... .max), .random(in: 0 ... .max)),
-                isSoleAttempt: isSoleAttempt, isResumable: kind != .keepsAnswer, lengthMs: client.claimLengthMs))
+                isSoleAttempt: isSoleAttempt, isResumable: kind != .keepsAnswer,
+                lengthMs: expectsBoundedWrites ? client.shortClaimLengthMs : client.claimLengthMs,
+                renewedLengthMs: client.claimLengthMs))
         var input = ClaimAcquisition.Input.found(nil)
         while true {
             switch acquisition.handle(input, at: client.hybridTime) {
@@ -36,6 +40,7 @@ struct IdempotentAnswers: Sendable {
                 }
             case .read(let ms):
                 try await Task.sleep(for: .milliseconds(ms))
+                if await client.reachesAllNodes() { acquisition.recordAllNodesReached() }
                 input = .found(try await client.get(register)?.content)
             case .execute(let claim):
                 return try await ClaimedAttempt(claim, in: register, client: client).run(call, deferred, handler)
@@ -104,6 +109,16 @@ struct IdempotentAnswers: Sendable {
 extension StormoClient {
     /// How long a claim lasts, in milliseconds. A write without a bound can be sent for as long as the claim itself may take.
     var claimLengthMs: UInt64 { nodeTiming.writeLifetimeMs + configuration.operationTimeoutMs }
+
+    /// The same for bounded writes, which can be sent until 0.8 s after that. Any other write first renews the claim, which costs a sync.
+    var shortClaimLengthMs: UInt64 {
+        nodeTiming.takesBoundedWrites ? configuration.operationTimeoutMs + 1_000 : claimLengthMs
+    }
+
+    fileprivate func reachesAllNodes() async -> Bool {
+        guard let ring = cluster?.ring else { return false }
+        return await answeringNodes().isSuperset(of: ring.members.map(\.id))
+    }
 }
 
 extension VersionedValue {

@@ -244,6 +244,8 @@ final class Pipeline: Sendable {
         guard route.idempotencyKey != .isKeptInCommit else { return try route.handler(call) }
         let answers = IdempotentAnswers(
             client: client, kind: route.idempotencyKey, isSoleAttempt: call.isSoleAttempt,
+            expectsBoundedWrites: route.takesRetry && call.query["consistency"] == nil
+                && !RecordDocument.hasDelayedRecord(call.json),
             deferred: draining.isSet ? nil : deferredAnswers)
         return .task { [call] in
             if let response = await Self.rememberedResponse(to: call, by: route) { return response }

@@ -11,6 +11,12 @@ enum RecordDocument {
     static let delayedMax = 10_000
     static let delayMembers = ["delay_sec", "deliver_at", "id"]
 
+    /// Whether a body has `records` of which one names a time.
+    static func hasDelayedRecord(_ body: JSONValue) -> Bool {
+        guard case .array(let records)? = body["records"] else { return false }
+        return records.contains { record in delayMembers.contains { record[$0] != nil } }
+    }
+
     // MARK: Reading
 
     /// The records of a body `{"records":[{"key"?,"value","headers"?,"timestamp"?}]}`, made at `nowMs` when they do not say

@@ -40,9 +40,13 @@ package struct ClaimAcquisition: Sendable {
     private var proposed: StoredClaim?
     private var stores = 0
     private var waitedMs: UInt64 = 0
+    private var reachesAllNodes = false
 
     /// Begins an attempt. Its first input is `found(nil)`, because most keys are new.
     package init(_ terms: ClaimTerms) { self.terms = terms }
+
+    /// Records that every node has admitted this gateway. None can then apply a write of a holder with an earlier protocol.
+    package mutating func recordAllNodesReached() { reachesAllNodes = true }
 
     /// Returns the next action. `now` is the stamp that a request to a node would get.
     package mutating func handle(_ input: Input, at now: HybridTime) -> Action {
@@ -60,7 +64,8 @@ package struct ClaimAcquisition: Sendable {
                 return propose(after: nil, if: .version(found.version), at: now)
             }
             if let response = other.response { return .replay(response) }
-            guard now.milliseconds > other.settledMs || ClaimMutation.takeoverBeforeSettled.isOn else { return wait() }
+            let isSettled = now.milliseconds > other.settledMs || other.isOfEarlierProtocol && reachesAllNodes
+            guard isSettled || ClaimMutation.takeoverBeforeSettled.isOn else { return wait() }
             guard terms.isResumable || ClaimMutation.resumesAnyHandler.isOn else {
                 return .fail(other.oversizedStatus.map { .oversized(status: $0) } ?? .unfinished)
             }
@@ -71,7 +76,8 @@ package struct ClaimAcquisition: Sendable {
 
     private mutating func wait() -> Action {
         waitedMs += Self.pauseMs
-        return waitedMs > Self.lengthsWaitedMax * terms.lengthMs ? .fail(.unfinished) : .read(afterMs: Self.pauseMs)
+        guard waitedMs <= Self.lengthsWaitedMax * terms.renewedLengthMs else { return .fail(.unfinished) }
+        return .read(afterMs: Self.pauseMs)
     }
 
     private mutating func propose(after earlier: StoredClaim?, if condition: Condition, at now: HybridTime) -> Action {

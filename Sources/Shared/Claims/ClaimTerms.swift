@@ -8,6 +8,7 @@ package struct ClaimTerms: Sendable {
     let isSoleAttempt: Bool
     let isResumable: Bool
     let lengthMs: UInt64
+    let renewedLengthMs: UInt64
 
     /// - Parameters:
     ///   - request: a digest of the request.
@@ -15,8 +16,13 @@ package struct ClaimTerms: Sendable {
     ///   - isSoleAttempt: whether the client promises that no other attempt is on its way, and that none follows a response.
     ///   - isResumable: whether the handler can complete an attempt whose outcome is unknown.
     ///   - lengthMs: the time from the claim until its holder's writes must have settled.
-    package init(request: UInt64, random: (UInt64, UInt64), isSoleAttempt: Bool, isResumable: Bool, lengthMs: UInt64) {
+    ///   - renewedLengthMs: the same for a claim that its holder renews.
+    package init(
+        request: UInt64, random: (UInt64, UInt64), isSoleAttempt: Bool, isResumable: Bool, lengthMs: UInt64,
+        renewedLengthMs: UInt64
+    ) {
         (self.request, holder, number) = (Hex.fixed(request), Hex.fixed(random.0), max(1, random.1))
-        (self.isSoleAttempt, self.isResumable, self.lengthMs) = (isSoleAttempt, isResumable, lengthMs)
+        (self.isSoleAttempt, self.isResumable) = (isSoleAttempt, isResumable)
+        (self.lengthMs, self.renewedLengthMs) = (lengthMs, renewedLengthMs)
     }
 }

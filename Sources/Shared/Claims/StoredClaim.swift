@@ -19,6 +19,8 @@ package struct StoredClaim: Sendable {
     var response: StoredResponse?
     /// The status of a response that was too large to store.
     var oversizedStatus: Int?
+    /// Whether its holder speaks version 1 of the protocol. Only such claims have the member `until`.
+    private(set) var isOfEarlierProtocol = false
 
     /// A claim whose holder can write no more.
     package init(request: String, holder: String, number: UInt64) {
@@ -37,6 +39,7 @@ package struct StoredClaim: Sendable {
         if case .string(let text)? = document["since"] { since = Ballot(text) }
         if case .number(let status)? = document["oversized"] { oversizedStatus = Int(status.text) }
         response = StoredResponse(in: document)
+        isOfEarlierProtocol = document["until"] != nil
     }
 
     /// The document as it is stored.

@@ -104,13 +104,13 @@ class Hosts:
         return json.loads(subprocess.run(command, env=kit.ENVIRONMENT, capture_output=True, check=False).stdout or "{}")
 
     @contextlib.contextmanager
-    def calls(self, python_seconds_max: float, deno_seconds_max: float) -> Iterator[None]:
+    def calls(self, seconds_max: float) -> Iterator[None]:
         """Runs calls.py and calls.mjs during the block, and requires that both succeed."""
         deno = ["deno", "run", "--no-config", "--allow-all", HERE / "calls.mjs", kit.PROJECT / "clients/typescript/src/index.ts"]
         variables = {"TOKEN": kit.TOKEN, "DENO_DIR": str(self.folder / "deno"), **self._trust}
         programs = [
-            self.start("python", sys.executable, HERE / "calls.py", "python", python_seconds_max, *self.urls, **variables),
-            self.start("typescript", *deno, "typescript", deno_seconds_max, *self.urls, **variables),
+            self.start("python", sys.executable, HERE / "calls.py", "python", seconds_max, *self.urls, **variables),
+            self.start("typescript", *deno, "typescript", seconds_max, *self.urls, **variables),
         ]
         kit.eventually(lambda: all("running" in program.lines() or program.exit_code for program in programs))
         yield

@@ -7,6 +7,7 @@ import WireTransport
 package final class NodeTiming: Sendable {
     private let timeout: Atomic<UInt64>
     private let drift: Atomic<UInt64>
+    private let keepsBounds = Atomic(true)
 
     init(_ configuration: ClientConfiguration) {
         timeout = Atomic(configuration.operationTimeoutMs)
@@ -21,6 +22,12 @@ package final class NodeTiming: Sendable {
     /// How long after its stamp a write without a bound can take effect: a node takes it for an operation's timeout and the clocks'
     /// drift, and then works on it for another timeout.
     package var writeLifetimeMs: UInt64 { 2 * operationTimeoutMs + clockDriftMaxMs }
+
+    /// False while a node cannot keep the bounds of writes, as when it paces its writers.
+    package internal(set) var takesBoundedWrites: Bool {
+        get { keepsBounds.load(ordering: .relaxed) }
+        set { keepsBounds.store(newValue, ordering: .relaxed) }
+    }
 
     fileprivate func raise(to statistics: NodeStatistics) {
         timeout.max(statistics[.operationTimeoutMs] ?? 0, ordering: .relaxed)

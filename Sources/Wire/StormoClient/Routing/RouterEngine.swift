@@ -80,6 +80,7 @@ final class RouterEngine: @unchecked Sendable {
             guard let self else { return }
             if !refresher.isAsking { refresher.refresh() }
             for link in links { link.forgetRefusals() }
+            timing.takesBoundedWrites = true
             // A flush may deliver frames that change `open`, so this works on a copy of the list.
             let measured = open.all
             measured.measureDistances()
@@ -307,6 +308,7 @@ final class RouterEngine: @unchecked Sendable {
         if error.code == .staleEpoch || error.code == .notPrimary { refresher.refresh(from: link.nodeID) }
         if error.code == .draining { leave(link) }
         link.recordRefusal(error.code, of: operation)
+        if !link.takesBoundedWrites { timing.takesBoundedWrites = false }
         if error.code == .clockDrift || error.code == .tooOld { counters.count(.clockDrifts) }
         let refusal = Refusal(error, of: operation.safety, from: link.name)
         if case .outcomeUnknown = refusal.error { counters.count(.outcomesUnknown) }

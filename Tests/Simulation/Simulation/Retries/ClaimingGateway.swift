@@ -22,7 +22,9 @@ final class ClaimingGateway {
         acquisition = ClaimAcquisition(
             ClaimTerms(
                 request: 1, random: (run.pick(0...1 << 62), run.pick(0...1 << 62)), isSoleAttempt: isSoleAttempt,
-                isResumable: request.handler != .unrepeatable, lengthMs: lengthMs))
+                isResumable: request.handler != .unrepeatable,
+                lengthMs: request.value.isMultiple(of: 2) ? lengthMs : limits.operationTimeoutMs + 1_000,
+                renewedLengthMs: lengthMs))
     }
 
     private var now: HybridTime { HybridTime(milliseconds: run.cluster.wallMs) }
