@@ -140,7 +140,7 @@ extension Response {
             case .string(let detail) = member.value
         else { return body }
         var writer = JSONWriter()
-        writer.string(detail + Problem.storedRefusalNote)
+        writer.string(detail + IdempotencyClaim.storedRefusalNote)
         var marked = body
         marked.replaceSubrange(member.range, with: writer.bytes)
         return marked
@@ -148,9 +148,13 @@ extension Response {
 }
 
 extension Problem {
-    /// Ends the detail of a refusal that is repeated, whose cause may have gone since.
-    static let storedRefusalNote =
-        "; this is the stored refusal of an earlier request with this Idempotency-Key: send a new key to try again"
+    /// This refusal as a repetition gets it.
+    package var replayed: Problem {
+        var problem = self
+        problem.detail += IdempotencyClaim.storedRefusalNote
+        problem.headers[.idempotencyReplayed] = "true"
+        return problem
+    }
 
     /// An `Idempotency-Key` belongs to one request.
     static let keyReused = Problem(

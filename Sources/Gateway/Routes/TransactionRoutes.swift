@@ -26,13 +26,11 @@ struct TransactionRoutes {
         let result = try await services.client.transact(
             transaction, idempotencyKey: key, scope: IdempotentAnswers.scope(of: call.identity),
             waitsForRecords: !Self.prefersEarlyResponse(call))
-        let headers: HTTPFields = result.isReplayed ? [.idempotencyReplayed: "true"] : [:]
         guard result.isCommitted else {
-            var refusal = TransactionDocument.refusal(result, of: transaction)
-            refusal.headers = headers
-            if result.isReplayed { refusal.detail += Problem.storedRefusalNote }
-            throw refusal
+            let refusal = TransactionDocument.refusal(result, of: transaction)
+            throw result.isReplayed ? refusal.replayed : refusal
         }
+        let headers: HTTPFields = result.isReplayed ? [.idempotencyReplayed: "true"] : [:]
         services.context.keyWaits.wake(transaction.writes.lazy.map { $0.key })
         return .object(status: result.isPending ? .accepted : .ok, headers: headers) {
             TransactionDocument.writeMembers(of: result, for: transaction, to: &$0)
@@ -109,11 +107,16 @@ extension TransactionError: ProblemConvertible {
         case .queue(let entry, .invalidReceipt(let queue, _)):
             .invalidReceipts([FieldError(field: "\(entry).receipt", detail: "was not issued by queue '\(queue)'")])
         case .queue(let entry, let error): error.problem.naming(entry)
+        case .stored(let cause): (cause?.problem ?? .refusedEarlier).replayed
         }
     }
 }
 
 extension Problem {
+    fileprivate static let refusedEarlier = Problem(
+        .unprocessableContent, "idempotency_key_reused", "The idempotency key belongs to a refused request",
+        TransactionError.formerCause)
+
     static func invalidReceipts(_ errors: [FieldError]) -> Problem {
         var problem = invalidBody(errors)
         (problem.code, problem.title) = ("invalid_receipt", "A receipt is not valid")

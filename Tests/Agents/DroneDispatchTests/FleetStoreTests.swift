@@ -86,6 +86,28 @@ struct FleetStoreTests {
         }
     }
 
+    @Test func anOrderThatWasRefusedStaysRefusedUnderItsKey() async throws {
+        let store = memoryStore(cluster)
+        // By the second store's clock, the order's deadline has passed.
+        let refusing = memoryStore(cluster, clock: TestClock(1_770_010_000_000))
+        let (demand, terms) = (demand, DeliveryTerms(latestMs: 1_770_007_200_000))
+        func order(_ store: FleetStore<MemoryCluster>, _ demand: DeliveryDemand) async throws -> (
+            id: String, isNew: Bool
+        ) {
+            let placed = try await store.createDelivery(demand, terms: terms, idempotencyKey: "k", storesRefusal: true)
+            return (placed.delivery.value.id, placed.isNew)
+        }
+        let first = await #expect(throws: FleetStoreError.self) { _ = try await order(refusing, demand) }
+        let late = await #expect(throws: FleetStoreError.self) { _ = try await order(store, demand) }
+        #expect([first, late].map { $0?.description.contains("send a new key") } == [false, true])
+        #expect(cluster.keys(prefix: "delivery:").isEmpty)
+        var corrected = demand
+        corrected.weightKg += 0.1
+        let placed = try await order(store, corrected)
+        let repeated = try await order(refusing, corrected)
+        #expect(placed.isNew && !repeated.isNew && repeated.id == placed.id)
+    }
+
     @Test func aRequestThatItsRetryOvertakesGetsTheSameDelivery() async throws {
         let (first, second, demand) = (memoryStore(cluster), memoryStore(cluster, publisher: "other"), demand)
         cluster.holdNextWrite(of: "delivery:")

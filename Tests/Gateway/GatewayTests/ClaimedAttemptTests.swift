@@ -136,6 +136,56 @@ import Wire
         }
     }
 
+    /// A holder of version 1 can reach no node once all are upgraded, however long its claim would last.
+    @Test(arguments: [#","until":1"#, ""])
+    func `only the claim of an earlier protocol ends when all nodes are reached`(member: String) throws {
+        let terms = ClaimTerms(
+            request: 1, random: (2, 3), isSoleAttempt: false, isResumable: true, lengthMs: 3_000, renewedLengthMs: 6_500
+        )
+        let stored =
+            #"{"request":"\#(Hex.fixed(1))","claim":"aa","number":"\#(Hex.fixed(7))","settled":9000\#(member)}"#
+        var acquisition = ClaimAcquisition(terms)
+        func takesOver() -> Bool {
+            let action = acquisition.handle(.found((Array(stored.utf8), .zero)), at: HybridTime(milliseconds: 8_000))
+            return if case .store = action { true } else { false }
+        }
+        #expect(!takesOver())
+        acquisition.recordAllNodesReached()
+        #expect(takesOver() == !member.isEmpty)
+    }
+
+    @Test func `a gateway that reaches all nodes resumes the running claim of an earlier protocol`() async throws {
+        try await withRoute { call, _ in
+            guard call.isResumed else { throw Problem.keyReused }
+        } _: { gateway async throws in
+            let request = Hex.fixed(XXH64.hash(Array("POST /work\n".utf8)))
+            let stored =
+                #"{"request":"\#(request)","claim":"aa","until":1,"number":"\#(Hex.fixed(7))","settled":9000000000000}"#
+            try await gateway.client.put(Self.register, Array(stored.utf8))
+            #expect(try await gateway.call("POST /work", headers: Self.headers).status == "204")
+        }
+    }
+
+    @Test func `a transaction that was refused for a missing topic never commits`() async throws {
+        try await RealGateway.with { gateway in
+            let body = #"{"writes":[{"key":"a","value":1}],"records":[{"topic":"t","value":1}]}"#
+            func send(_ key: String) async throws -> (code: String?, isStored: Bool) {
+                let response = try await gateway.call("POST /txn", body, headers: ["Idempotency-Key: \(key)"])
+                let isStored = response.headers.contains("idempotency-replayed: true")
+                #expect(response.text.contains("send a new key") == (isStored && response.status != "200"))
+                return (response.status == "200" ? nil : response.code, isStored)
+            }
+            #expect(try await send("k") == ("topic_not_found", false))
+            #expect(try await send("k") == ("topic_not_found", true))
+            _ = try await gateway.call("PUT /topics/t", "{}")
+            #expect(try await send("k") == ("idempotency_key_reused", true))
+            #expect(try await gateway.client.get(Key("a")) == nil)
+            #expect(try await send("new") == (nil, false))
+            _ = try await gateway.call("DELETE /topics/t")
+            #expect(try await send("new") == (nil, true))
+        }
+    }
+
     @Test func `the response that an earlier release has stored is replayed`() async throws {
         try await RealGateway.with { gateway in
             let request = Hex.fixed(XXH64.hash(Array("DELETE /kv/a\n".utf8)))

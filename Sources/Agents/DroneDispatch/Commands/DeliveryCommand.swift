@@ -41,7 +41,8 @@ struct DeliveryCommand: AsyncParsableCommand {
                 reference: reference, priority: priority, earliestMs: earliest?.ms, latestMs: latest?.ms)
             let key = idempotencyKey
             let delivery = try await FleetSession(flags).run {
-                try await $0.createDelivery(demand, terms: terms, idempotencyKey: key).delivery.value
+                try await $0.createDelivery(demand, terms: terms, idempotencyKey: key, storesRefusal: true).delivery
+                    .value
             }
             format.print(DeliveryDocument.shown(delivery), lines: [delivery.id])
         }

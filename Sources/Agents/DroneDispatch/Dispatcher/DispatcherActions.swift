@@ -50,7 +50,8 @@ extension Dispatcher {
             let (droneIDs, deliveryID) = output.documents
             for id in droneIDs where key == FleetNames.dronePrefix + id { feed(.droneGone(id)) }
             if let deliveryID, key == FleetNames.deliveryPrefix + deliveryID { feed(.deliveryGone(deliveryID)) }
-        case .refused, .contended, .invalid, .idempotencyKeyReused, .notAVehicle, .onMission, .missionGone, .closure:
+        case .refused, .contended, .invalid, .refusedEarlier, .idempotencyKeyReused, .notAVehicle, .onMission,
+            .missionGone, .closure:
             counters.add(.refused)
             logger.debug("refused", metadata: ["action": "\(output)", "reason": "\(error)"])
         case .damaged:

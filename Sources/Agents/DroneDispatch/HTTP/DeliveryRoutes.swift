@@ -47,7 +47,7 @@ struct DeliveryRoutes {
         let demand = DeliveryDemand(
             origin: body["origin"].position, destination: body["destination"].position, weightKg: body["weight"].number)
         let (delivery, isNew) = try await fleet.createDelivery(
-            demand, terms: terms, idempotencyKey: call.header(.idempotencyKey), in: city)
+            demand, terms: terms, idempotencyKey: call.header(.idempotencyKey), storesRefusal: true, in: city)
         var headers: HTTPFields = [.location: "/deliveries/\(PercentCoding.encoded(delivery.value.id))"]
         if !isNew { headers[.idempotencyReplayed] = "true" }
         return .json(document(delivery.value), status: isNew ? .created : .ok, headers: headers)

@@ -12,6 +12,7 @@ extension FleetStoreError: ProblemConvertible {
             let parts = key.split(separator: ":", maxSplits: 1)
             return .notFound(String(parts.first ?? "key"), "there is no \(parts.joined(separator: " "))")
         case .invalid(let fields): return .invalidBody(fields)
+        case .refusedEarlier(let fields): return Problem.invalidBody(fields).replayed
         case .refused(let refusal): return .conflict("conflict", refusal.description)
         case .closure(.invalid(let field, let problem)):
             return .invalidBody([FieldError(field: field, detail: problem)])

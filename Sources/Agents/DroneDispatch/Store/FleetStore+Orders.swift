@@ -28,6 +28,43 @@ private struct OrderRecord: Codable {
     }
 }
 
+/// What an invalid order stores in place of its `OrderRecord`. Another order may replace it, so that a form can be corrected.
+private struct OrderRefusal: Codable {
+    struct Fault: Codable {
+        let field: String
+        let detail: String
+    }
+
+    static let formatVersion = 2
+
+    var version = formatVersion
+    /// A digest of the order's content.
+    let refused: String
+    let faults: [Fault]
+
+    init(_ content: OrderContent, _ problems: [FieldError]) {
+        refused = Self.digest(of: content)
+        faults = problems.map { Fault(field: $0.field, detail: $0.detail) }
+    }
+
+    init?(_ stored: VersionedValue, at key: Key) {
+        guard let refusal = try? StoredJSON.decode(Self.self, from: stored.value, key: key.description) else {
+            return nil
+        }
+        self = refusal
+    }
+
+    /// Throws the stored refusal if it is that of this order.
+    func replay(for content: OrderContent) throws(FleetStoreError) {
+        guard refused == Self.digest(of: content) else { return }
+        throw .refusedEarlier(faults.map { FieldError(field: $0.field, detail: $0.detail) })
+    }
+
+    private static func digest(of content: OrderContent) -> String {
+        Hex.text(Digests.sha256(StoredJSON.encode(content)).prefix(16))
+    }
+}
+
 /// Placing orders.
 extension FleetStore {
     /// An order's delivery, and whether this request created it.
@@ -38,10 +75,11 @@ extension FleetStore {
     /// With an idempotency key the first request decides the id, and every later one with the same order gets that
     /// delivery, through any gateway and even at the same moment.
     /// - Parameter known: the city, if the caller has just read it.
-    /// - Throws: `invalid` with every bad field, `idempotencyKeyReused`, or the cluster's error.
+    /// - Parameter storesRefusal: whether the key keeps a refusal too. A caller that derives its keys could then not try again.
+    /// - Throws: `invalid` with every bad field, `refusedEarlier`, `idempotencyKeyReused`, or the cluster's error.
     package func createDelivery(
         _ demand: DeliveryDemand, terms: DeliveryTerms = DeliveryTerms(), idempotencyKey: String? = nil,
-        in known: City? = nil
+        storesRefusal: Bool = false, in known: City? = nil
     ) async throws(FleetStoreError) -> Placement {
         let city = if let known { known } else { try await recentZones() }
         let problems = OrderEntrance(city: city, rules: rules, nowMs: nowMs()).problems(of: demand, terms: terms)
@@ -51,23 +89,52 @@ extension FleetStore {
         }
         let order = OrderRecord(id: makeDeliveryID(), content: OrderContent(demand, terms))
         let claim = idempotencyKey.map(FleetNames.idempotency)
+        if storesRefusal, !problems.isEmpty, let claim { try await refuse(order.content, for: problems, at: claim) }
         // A valid order is most likely new, so its first attempt reads nothing.
         let absent = problems.isEmpty ? [FleetNames.delivery(order.id), claim].compactMap(\.self) : []
         let stored = try await insert(assumingAbsent: absent) { attempt in
-            if let idempotencyKey, let claim, let found = try await attempt.value(at: claim) {
-                let first = try StoredJSON.decode(OrderRecord.self, from: found.value, key: claim.description)
+            if let idempotencyKey, let claim, let first = try await Self.order(at: claim, for: order.content, &attempt)
+            {
                 // A retry gets its delivery even though the window has passed since the first request.
                 if first.content == order.content { return makeDelivery(first.id, first.content, in: city) }
                 if problems.isEmpty { throw FleetStoreError.idempotencyKeyReused(idempotencyKey) }
             }
             guard problems.isEmpty else { throw FleetStoreError.invalid(problems) }
-            if let claim {
-                try attempt.set(
-                    StoredJSON.encode(order), formatVersion: 1, at: claim, ttlMs: IdempotencyClaim.lifetimeMs)
-            }
+            if let claim { try Self.set(order, at: claim, &attempt) }
             return makeDelivery(order.id, order.content, in: city)
         }
         return (stored, stored.value.id == order.id)
+    }
+
+    /// Stores a refusal and throws it, so that an attempt which is still on its way cannot act once the city has changed. Returns if an
+    /// order was placed under the key.
+    private func refuse(_ content: OrderContent, for problems: [FieldError], at claim: Key)
+        async throws(FleetStoreError)
+    {
+        let (isStored, _) = try await transact(assuming: []) { attempt in
+            guard try await Self.order(at: claim, for: content, &attempt) == nil else { return false }
+            try Self.set(OrderRefusal(content, problems), at: claim, &attempt)
+            return true
+        }
+        if isStored { throw .invalid(problems) }
+    }
+
+    /// The order that was placed under an idempotency key. Throws if `content` was refused under it.
+    private static func order(at claim: Key, for content: OrderContent, _ attempt: inout DocumentChange) async throws
+        -> OrderRecord?
+    {
+        guard let found = try await attempt.value(at: claim) else { return nil }
+        guard let refusal = OrderRefusal(found, at: claim) else {
+            return try StoredJSON.decode(OrderRecord.self, from: found.value, key: claim.description)
+        }
+        try refusal.replay(for: content)
+        return nil
+    }
+
+    private static func set(_ record: some Encodable, at claim: Key, _ attempt: inout DocumentChange) throws {
+        try attempt.set(
+            StoredJSON.encode(record), formatVersion: OrderRefusal.formatVersion, at: claim,
+            ttlMs: IdempotencyClaim.lifetimeMs)
     }
 
     /// Stores a delivery made with ``makeDeliveryID()`` and publishes its order; storing it again changes nothing. Throws

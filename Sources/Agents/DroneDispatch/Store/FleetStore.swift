@@ -38,6 +38,8 @@ package enum FleetStoreError: ChangeFailure, Sendable, Hashable, CustomStringCon
     case notFound(String)
     /// The input is wrong: each bad field with what is wrong with it.
     case invalid([FieldError])
+    /// The same order was invalid when it first came with this idempotency key.
+    case refusedEarlier([FieldError])
     /// The delivery's state does not allow it.
     case refused(DeliveryRefusal)
     /// An area cannot be closed or changed like this.
@@ -62,6 +64,7 @@ package enum FleetStoreError: ChangeFailure, Sendable, Hashable, CustomStringCon
         switch self {
         case .notFound(let key): "there is no \(key.split(separator: ":", maxSplits: 1).joined(separator: " "))"
         case .invalid(let fields): fields.summary
+        case .refusedEarlier(let fields): fields.summary + IdempotencyClaim.storedRefusalNote
         case .refused(let refusal): refusal.description
         case .closure(let refusal): refusal.description
         case .idempotencyKeyReused(let key): "the idempotency key \(key) was used for another order"

@@ -100,6 +100,7 @@ export class OrderForm {
             this.close();
             this.#onPlaced(body);
         } catch (problem) {
+            if (problem.code === "invalid_body") this.#key = randomKey();
             this.#say(refusalText(problem), true);
         } finally {
             submit.disabled = false;

@@ -12,6 +12,9 @@ package enum IdempotencyClaim: Sendable {
     package static let lifetimeMs: UInt64 = 86_400_000
     /// The length of a key in bytes: with a prefix it still fits into the name of a register.
     package static let keyBytes = 1...255
+    /// Ends the detail of a refusal that is repeated, whose cause may have gone since.
+    package static let storedRefusalNote =
+        "; this is the stored refusal of an earlier request with this Idempotency-Key: send a new key to try again"
 }
 
 extension KeyStore {

@@ -26,8 +26,10 @@ extension StormoClient {
         do throws(ClientError) {
             for (index, part) in try transactions(storing: records, in: topic).enumerated() {
                 do throws(TransactionError) {
-                    outcome.stored += try await transact(part, idempotencyKey: "\(key)/\(index)", scope: "#delayed")
-                        .scheduled
+                    outcome.stored += try await transact(
+                        part, idempotencyKey: "\(key)/\(index)", scope: "#delayed", storesRefusal: false
+                    )
+                    .scheduled
                 } catch {
                     if case .unknownTopic = error { throw .refused(.unknownTopic, "topic '\(topic)' does not exist") }
                     if error.clientError.isOutcomeUnknown { outcome.unknownCount = part.records.count }

@@ -20,8 +20,10 @@ extension StormoClient {
 
     /// The same with errors that name their entry. Idempotency keys of different scopes never meet; a scope has no slash.
     /// - Parameter waitsForRecords: false lets the result come right after the commit, as pending, unless there are acknowledgements.
+    /// - Parameter storesRefusal: false if the key is derived from another, whose owner stores the refusal.
     package func transact(
-        _ transaction: Transaction, idempotencyKey: String?, scope: String, waitsForRecords: Bool = true
+        _ transaction: Transaction, idempotencyKey: String?, scope: String, waitsForRecords: Bool = true,
+        storesRefusal: Bool = true
     ) async throws(TransactionError) -> TransactionResult {
         try transaction.validate()
         var request = Transact(
@@ -41,9 +43,8 @@ extension StormoClient {
         do throws(TransactionError) {
             outcome = try await resolveAndSend(request, of: transaction, delayed, waitsForRecords: waitsForRecords)
         } catch {
-            if case .cluster = error { throw error }
-            guard let stored = try await storedOutcome(request.idempotency) else { throw error }
-            outcome = stored
+            guard let idempotency = request.idempotency else { throw error }
+            outcome = try await storedOutcome(of: idempotency, after: error, storesRefusal: storesRefusal)
         }
         // Callers use a failure's index, and a stored outcome may be that of another transaction with the same digest.
         let counts = EntryCounts(
@@ -57,17 +58,6 @@ extension StormoClient {
             result.writes = Array(result.writes.prefix(counts.writes))
         }
         return result
-    }
-
-    /// Finds the first outcome for a retry that cannot be sent, as when its topic or queue has been deleted since.
-    private func storedOutcome(_ idempotency: Transact.Idempotency?) async throws(TransactionError) -> Transacted? {
-        guard let idempotency else { return nil }
-        do throws(ClientError) {
-            // If the outcome expired on the way, the empty request would store one of its own.
-            let neededUntilMs = timeOfDayMs + 2 * configuration.publishTimeoutMs
-            guard try await get(idempotency.key)?.expiryMs ?? 0 > neededUntilMs else { return nil }
-            return try await send(Transact(idempotency: idempotency), inTurnOf: nil)
-        } catch { throw .cluster(error) }
     }
 
     /// Completes the request with the registers of its queues and the partitions of its records.
