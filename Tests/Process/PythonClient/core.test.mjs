@@ -155,6 +155,43 @@ test("a waiter keeps its place, and a hanging renewal loses the lock", async () 
   assert.deepEqual(sent.slice(0, 2).map(({ body }) => body.place), [undefined, 17]);
 });
 
+test("an aborted wait ends at once, and the lock that it is granted is released before the client closes", async () => {
+  const stop = new AbortController();
+  let grant;
+  const granted = new Promise((resolve) => grant = resolve);
+  const late = (request) => (queueMicrotask(() => stop.abort()), Promise.race([granted, hang(request)]));
+  const { client, sent } = scripted(late, json({}));
+  await assert.rejects(client.lock("l", assert.fail, { signal: stop.signal }), { name: "AbortError" });
+  grant(Response.json({ token: "t" }));
+  await client.close();
+  assert.deepEqual(sent.slice(1).map(({ url, body }) => [new URL(url).pathname, body.token]), [["/lock/release", "t"]]);
+});
+
+test("an abort starts no further request, and does not take the lock from a running function", async () => {
+  const [early, late] = [new AbortController(), new AbortController()];
+  const { client, sent } = scripted(() => (early.abort(), json({ code: "lock_held" }, 409)()), json({ token: "t" }));
+  for (const _ of [1, 2]) await assert.rejects(client.lock("l", assert.fail, { signal: early.signal }), { name: "AbortError" });
+  await client.lock("l", async (lock) => {
+    late.abort();
+    await sleep(20);
+    assert.deepEqual([lock.held, sent.length], [true, 2]);
+  }, { signal: late.signal });
+  await client.close();
+  assert.equal(sent.length, 3);
+});
+
+test("the requests of aborted calls are bounded, and do not keep the client from closing", async () => {
+  const { client, sent } = scripted(hang);
+  while (sent.length < 260) {
+    const stop = new AbortController();
+    const call = client.lock("l", assert.fail, { signal: stop.signal });
+    stop.abort();
+    await assert.rejects(call, { name: "AbortError" });
+  }
+  assert.equal(sent.filter(({ signal }) => !signal.aborted).length, 256);
+  await client.close();
+});
+
 test("a redrive is repeated while there is more, up to the letters of its start", async () => {
   const { client, sent } = scripted(json({ count: 2, more: true, until: "u" }), json({ count: 1, more: false }));
   assert.equal(await client.redrive("q"), 3);

@@ -21,6 +21,7 @@ from stormo import (
 from stormo._effects import Disconnected, Emit, Read, Response, Send, Wait
 from stormo._session import Session
 from stormo._streams import EVENT_BYTES_MAX, EventParser
+from stormo._threads import BlockingPromise
 
 A, B = "http://a.invalid", "http://b.invalid"
 WRITTEN = Response(200, None, b'{"version":"v"}')
@@ -47,7 +48,11 @@ class Script:
         self.session = Session([A, B], None, 30, self)
 
     def promise_maker(self):
-        return None
+        return BlockingPromise
+
+    def spawn(self, plan, ended):
+        next(self.items(plan))
+        ended()
 
     def now(self):
         return self.time

@@ -132,7 +132,7 @@ WAITS = {
     "snapshots": (lambda client, name: list(client.snapshots(name)), "read"),
     "watch_lock": (lambda client, name: list(client.watch_lock(name)), "read"),
     "follow": (lambda client, name: list(client.follow(name)), "read"),
-    "lock": (enter_lock, "await_response"),
+    "lock": (enter_lock, "result"),
     "read": (lambda client, name: client.read(name, 0, wait=30), "await_response"),
     "receive": (lambda client, name: client.receive(name, wait=60), "await_response"),
     "consume": (lambda client, name: list(client.consume(name, ack_wait=30)), "await_response"),

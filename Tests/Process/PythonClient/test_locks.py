@@ -1,14 +1,18 @@
 import asyncio
+import contextlib
+import signal
 import subprocess
 import sys
 import threading
 from pathlib import Path
 
+import callers
 import httpx
 import kit
 import pytest
 import stormo
 from kit import eventually, in_background
+from stormo import _orphans
 
 
 def expiry(cluster, name):
@@ -117,6 +121,90 @@ def test_cancelling_a_task_releases_its_lock(cluster, other, name):
 
     asyncio.run(scene())
     assert other.lock_owner(name) is None
+
+
+@pytest.fixture
+def slow(cluster):
+    with contextlib.closing(callers.ScriptedProxy(cluster.gateways[1])) as proxy:
+        yield proxy
+
+
+def give_up_in_asyncio(url, name, is_due, has_left):
+    async def scene():
+        async with stormo.AsyncClient(url, token=kit.TOKEN) as client:
+
+            async def hold():
+                async with client.lock(name, ttl=600):
+                    pass
+
+            task = asyncio.create_task(hold())
+            await asyncio.to_thread(is_due.wait)
+            task.cancel()
+            with pytest.raises(asyncio.CancelledError):
+                await task
+            await asyncio.to_thread(has_left)
+
+    asyncio.run(scene())
+
+
+def give_up_in_a_thread(url, name, is_due, has_left):
+    earlier = signal.signal(signal.SIGUSR1, signal.default_int_handler)
+    in_background(lambda: is_due.wait() and signal.pthread_kill(threading.main_thread().ident, signal.SIGUSR1))
+    with stormo.Client(url, token=kit.TOKEN) as client:
+        with pytest.raises(KeyboardInterrupt), client.lock(name, ttl=600):
+            pass
+        has_left()
+    signal.signal(signal.SIGUSR1, earlier)
+
+
+SHELLS = pytest.mark.parametrize("give_up", [give_up_in_a_thread, give_up_in_asyncio])
+
+
+@SHELLS
+@pytest.mark.parametrize("moment", ["acquire", "release"])
+def test_a_call_that_gives_up_during_a_request_ends_at_once_and_frees_its_lock(slow, other, name, give_up, moment):
+    is_due = threading.Event()
+
+    def delay(seen):
+        """Delays the response that grants the lock, or drops the first release."""
+        if is_due.is_set() or not seen.target.startswith(f"/lock/{moment}"):
+            return seen.forward()
+        response = seen.forward() if moment == "acquire" else None
+        is_due.set()
+        slow.released.wait()
+        return response
+
+    slow.rule = delay
+    give_up(slow.url, name, is_due, lambda: (slow.released.set(), eventually(lambda: other.lock_owner(name) is None)))
+
+
+@SHELLS
+def test_a_waiter_that_gives_up_leaves_the_holder_alone_and_lets_its_client_close(slow, other, name, give_up):
+    is_due = threading.Event()
+    slow.rule = lambda seen: is_due.set() or (slow.released.wait() and None)
+    with other.lock(name, owner="first"):
+        give_up(slow.url, name, is_due, lambda: None)
+        assert (other.lock_owner(name), len(slow.seen)) == ("first", 1)
+
+
+def test_the_requests_of_cancelled_calls_are_bounded_and_not_repeated(slow, name, monkeypatch):
+    monkeypatch.setattr(_orphans, "ORPHANS_MAX", 2)
+    slow.rule = lambda _: slow.released.wait() and callers.refusal(409, "lock_held")
+
+    async def scene():
+        async with stormo.AsyncClient(slow.url) as client:
+            for count in range(1, 5):
+                task = asyncio.create_task(client.lock(name).__aenter__())
+                await asyncio.to_thread(eventually, lambda count=count: len(slow.seen) == count)
+                task.cancel()
+                await asyncio.wait([task])
+            background = asyncio.all_tasks() - {asyncio.current_task()}
+            assert len(background) == 2
+            slow.released.set()
+            assert not (await asyncio.wait(background, timeout=kit.PATIENCE_SECONDS))[1]
+
+    asyncio.run(scene())
+    assert len(slow.seen) == 4
 
 
 def test_a_forked_child_does_not_release_the_lock_of_its_parent(cluster, name):

@@ -32,7 +32,7 @@ export interface LockOptions {
   wait?: number;
   /** Shown to clients that find the lock held. */
   owner?: string;
-  /** Ends the wait with the signal's reason. */
+  /** Ends the wait with the signal's reason. A lock that is granted afterwards is released in the background. */
   signal?: AbortSignal;
 }
 
@@ -150,7 +150,8 @@ async function requestLease(
   return granted;
 }
 
-function acquire(session: Session, name: string, options: LockOptions): Promise<Lease> {
+/** The signal of the options prevents further rounds. Only `requestSignal` ends a request that is under way. */
+function acquire(session: Session, name: string, options: LockOptions, requestSignal?: AbortSignal): Promise<Lease> {
   const { ttl = 30, owner = defaultOwner(), signal } = options;
   const until = now() + Number(options.wait ?? Infinity);
   // Carries the waiter's rank from each request to the next, also across outages.
@@ -160,10 +161,11 @@ function acquire(session: Session, name: string, options: LockOptions): Promise<
 
   async function attempt(): Promise<Lease> {
     for (;;) {
+      session.check(signal);
       const sentAt = now();
       const wait = Math.min(POLL_MAX, Math.max(0, until - sentAt));
       const body = stringify({ name, owner, ttl_sec: ttl, wait_ms: Math.ceil(wait * 1000), place });
-      const request = { method: "POST", path: "/lock/acquire", safety: "keyed", body, wait, signal } as const;
+      const request = { method: "POST", path: "/lock/acquire", safety: "keyed", body, wait, signal: requestSignal } as const;
       const isNamed = !hasAsked && session.canName(subject);
       hasAsked = true;
       try {
@@ -195,7 +197,9 @@ export async function lock<T>(
   body: (lock: Lock) => T | Promise<T>,
   options: LockOptions = {},
 ): Promise<T> {
-  const lease = await acquire(this.session, name, options);
+  const { session } = this;
+  const start = (signal?: AbortSignal) => acquire(session, name, options, signal);
+  const lease = await session.orphans.shield(options.signal, start, (unwanted) => unwanted.release());
   void lease.keepRenewing();
   void lease.watchExpiry();
   let result: T;

@@ -5,6 +5,7 @@ import type { Batcher } from "./batching.ts";
 import { ClientClosed, errorOf, OutcomeUnknown, Refused, type StormoError, Unavailable } from "./errors.ts";
 import { Gateway } from "./gateway.ts";
 import { type Document, parseResponse, stringify, withDecodedValues } from "./json.ts";
+import { Orphans } from "./orphans.ts";
 import { after, checkSeconds, now, onAbort, PAUSE_MAX, PAUSE_MIN, sleep } from "./time.ts";
 import { Disconnection, type HeaderValues, type Incoming, nodeDispatcher } from "./transport.ts";
 import { refusesParameter, WriteIds } from "./write-ids.ts";
@@ -165,6 +166,7 @@ interface Shared {
   readonly warn: (message: string, cause: unknown) => void;
   readonly fetch: ClientOptions["fetch"];
   readonly writeIds: WriteIds;
+  readonly orphans: Orphans;
   readonly batchers: Map<string, Map<number, Batcher>>;
   readonly cleanups: Set<() => unknown>;
   readonly pending: Set<AbortController>;
@@ -194,6 +196,7 @@ export class Session {
       warn: warn ?? ((message, cause) => console.warn("stormo: %s:", message, cause)),
       fetch,
       writeIds: new WriteIds(),
+      orphans: new Orphans(),
       batchers: new Map(),
       cleanups: new Set(),
       pending: new Set(),
@@ -233,6 +236,10 @@ export class Session {
 
   get traceparent(): string | undefined {
     return this.#headers.traceparent;
+  }
+
+  get orphans(): Orphans {
+    return this.#shared.orphans;
   }
 
   get gateways(): readonly Gateway[] {
@@ -484,6 +491,7 @@ export class Session {
   }
 
   async close(): Promise<void> {
+    for (const seconds of this.orphans.closingPauses()) await sleep(seconds);
     // The iteration includes the cleanups that are added meanwhile.
     for (const cleanup of this.#shared.cleanups) {
       this.#shared.cleanups.delete(cleanup);

@@ -28,6 +28,7 @@ from ._arguments import name_wrong_arguments, start_source
 from ._async_pool import Connection, Pool, wake
 from ._effects import Abandoned, Await, Close, Closing, Emit, Plan, Promise, Read, Runner, Send, Source, Wait
 from ._http import AnyPlan, Done
+from ._orphans import Orphans
 from ._session import Session
 from ._trust import Authority, Trust, check_authority
 
@@ -67,7 +68,7 @@ class _Signal(asyncio.Event):
 class _Home:
     """What a client has in one event loop."""
 
-    def __init__(self, loop: asyncio.AbstractEventLoop, trust: Trust) -> None:
+    def __init__(self, loop: asyncio.AbstractEventLoop, trust: Trust, orphans: Orphans) -> None:
         self.loop = loop
         self.pools = _network.Pools(Pool, trust)
         self.batchers: dict[object, Any] = {}
@@ -77,16 +78,23 @@ class _Home:
         # Python finalizes the iterator of a loop that was left in a task of its own, which `close` must not overtake.
         self.cleanups: set[asyncio.Task[Any]] = set()
         # asyncio tells of a loop's end only by finalizing the generators that have begun in it.
-        self.lifetime = _close_idle_at_end(self.pools)
+        self.lifetime = _finish_at_end(self.pools, orphans)
         with suppress(StopIteration):
             self.lifetime.asend(None).send(None)
 
 
-async def _close_idle_at_end(pools: _network.Pools[Pool]) -> AsyncGenerator[None, None]:
+async def _await_orphans(orphans: Orphans) -> None:
+    for seconds in orphans.closing_pauses():
+        await asyncio.sleep(seconds)
+
+
+async def _finish_at_end(pools: _network.Pools[Pool], orphans: Orphans) -> AsyncGenerator[None, None]:
     try:
         yield
     finally:
         if not pools.is_closed:
+            # The cancellations at the end of `asyncio.run` may have left locks to release.
+            await _await_orphans(orphans)
             pools.close_idle()
             # A transport closes its socket in the next turn of the event loop.
             await asyncio.sleep(0)
@@ -160,6 +168,7 @@ class _Shell:
             _start(self._abandon(home.suspended.popitem()[0], Closing()), home.cleanups)
         try:
             await asyncio.gather(*home.cleanups)
+            await _await_orphans(self.session.orphans)
         finally:
             self._is_closed = True
             for other in self._homes.copy().values():
@@ -187,7 +196,7 @@ class _Shell:
         for loop in self._homes.copy():
             if loop.is_closed() and (ended := self._homes.pop(loop, None)):
                 ended.pools.close()
-        return self._homes.setdefault(running, _Home(running, self._trust))
+        return self._homes.setdefault(running, _Home(running, self._trust, self.session.orphans))
 
     def _perform(self, effect: Send | Read | Close | Wait) -> Awaitable[object]:
         result: Awaitable[object]

@@ -143,7 +143,17 @@ class _Lease:
         self._cancel_start()
 
     def release(self) -> Plan[bool]:
-        """Ends the lease, and returns whether it was held until now. A lease that cannot be released expires."""
+        """Ends the lease, and returns whether it was held until now. An interrupted request is repeated in the background."""
+        try:
+            return (yield from self.release_once())
+        except GeneratorExit:
+            raise
+        except BaseException:
+            self._session.orphans.adopt(self._session.runtime, self.release_once())
+            raise
+
+    def release_once(self) -> Plan[bool]:
+        """A lease that cannot be released expires."""
         was_held = self._is_valid()
         self.stop_renewing()
         try:
@@ -162,6 +172,11 @@ class _Waiter:
     # The member that holds the waiter's rank.
     place: Document = field(default_factory=dict)
     has_asked: bool = False
+    has_left: bool = False
+
+
+class _Left(Exception):
+    """Ends the background work of a waiter that has left."""
 
 
 def _request_lease(session: Session, request: Request, subject: str, is_named: bool) -> Plan[Document]:
@@ -179,7 +194,7 @@ def _request_lease(session: Session, request: Request, subject: str, is_named: b
 
 def _acquire(session: Session, name: str, owner: str, ttl: float, until: float, waiter: _Waiter) -> Plan[_Lease]:
     subject = f"lock {name}"
-    while True:
+    while not waiter.has_left:
         sent_at = session.runtime.now()
         wait = min(POLL_MAX, max(0, until - sent_at))
         body = {"name": name, "owner": owner, "ttl_sec": ttl, "wait_ms": math.ceil(wait * 1000), **waiter.place}
@@ -200,9 +215,10 @@ def _acquire(session: Session, name: str, owner: str, ttl: float, until: float, 
         # After a failover the response may be a replay, and older than the lease.
         if lease.seconds_until_renewal() > 0 or (yield from lease.confirm()):
             return lease
-        yield from lease.release()
+        yield from lease.release_once()
         if session.runtime.now() >= until:
             raise Unavailable(f"the lease of lock {name!r} ended before it was confirmed: ttl={ttl} may be too short")
+    raise _Left
 
 
 def lock(
@@ -223,7 +239,12 @@ def lock(
         raise TypeError("on_lost must be a plain function; a coroutine can await the lock's `lost.wait()`")
     until = math.inf if wait is None else session.runtime.now() + wait
     holder = f"{socket.gethostname()}:{os.getpid()}" if owner is None else owner
-    lease = yield from session.outlast(f"the lock {name!r}", partial(_acquire, session, name, holder, ttl, until, _Waiter()), until)
+    waiter = _Waiter()
+    acquisition = session.outlast(f"the lock {name!r}", partial(_acquire, session, name, holder, ttl, until, waiter), until)
+    try:
+        lease = yield from session.orphans.shield(session.runtime, acquisition, _Lease.release_once)
+    finally:
+        waiter.has_left = True
     try:
         lease.start_renewing(on_lost)
         yield Emit(lease.lock)

@@ -18,6 +18,7 @@ from ._documents import Document, encode, exact, parse, with_decoded_values
 from ._effects import Disconnected, Emit, Plan, Response, Runtime, Send, Source, Wait
 from ._errors import ClientClosed, ClosedInDoubt, Denied, OutcomeUnknown, Refused, StormoError, Unavailable, error_of
 from ._interruptions import reraise_interruption
+from ._orphans import Orphans
 from ._write_ids import WriteIds, is_named_id, refuses_parameter
 
 T = TypeVar("T")
@@ -149,6 +150,7 @@ class Session:
         self.traceparent: str | None = None
         self.runtime = runtime
         self.write_ids = WriteIds()
+        self.orphans = Orphans()
         # Whether a request fails as soon as no gateway accepts a connection or the disks are full, for a caller with its own retries.
         self.fails_fast = False
         # The session that belongs to no call.

@@ -2,6 +2,7 @@
 
 import os
 import threading
+import time
 from collections.abc import Callable, Generator, Iterable, Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager, suppress
 from dataclasses import dataclass
@@ -110,6 +111,8 @@ class _Shell:
         try:
             for plan in list(self._suspended):
                 self._abandon(plan, Closing())
+            for seconds in self.session.orphans.closing_pauses():
+                time.sleep(seconds)
         finally:
             self._pools.close()
             self._background.close()
