@@ -1,5 +1,6 @@
 """Every changing call, with a way to see its effect and to take that back. `fates.py` interrupts them."""
 
+import copy
 from collections.abc import Callable
 from dataclasses import KW_ONLY, dataclass, field, replace
 from datetime import UTC, datetime, timedelta
@@ -42,9 +43,18 @@ class Subject:
     def delete(self):
         self.client.delete(self.name)
 
+    def entry(self):
+        return self.client.get(self.name)
+
     def value(self):
-        entry = self.client.get(self.name)
+        entry = self.entry()
         return entry.value if entry else None
+
+    def exchange(self, write):
+        """Writes the key, and returns a view of the subject with the entry that this has replaced."""
+        [replaced], view = self.client.transact(reads=[self.name], writes=[write]).reads, copy.copy(self)
+        view.entry = lambda: replaced
+        return view
 
     def create_topic(self, **settings):
         self.client.create_topic(self.name, partitions=1, **settings)
@@ -130,7 +140,7 @@ class Call:
     _: KW_ONLY
     # The package's method, where the title is not its name.
     method: str = ""
-    # What another client does in place of `undo`.
+    # What another client does in place of `undo`. It takes no effect back.
     rival: Callable | None = None
     # Whether its outcome must be known after any fault, unless a rival writes.
     is_exact: bool = True
@@ -143,6 +153,10 @@ class Call:
     # Whether it changes what all subjects share.
     is_global: bool = False
     packages: tuple = field(default=("python", "typescript"))
+
+    @property
+    def is_undone_by_rival(self):
+        return bool(self.undo and not self.rival)
 
 
 def steps(*actions):
@@ -161,12 +175,16 @@ def put_other(s):
     s.put("other")
 
 
+# The undoing actions that write one key, as writes of a transaction.
+KEY_WRITES = {put_other: lambda s: stormo.Put(s.name, "other"), Subject.delete: lambda s: stormo.Delete(s.name)}
+
+
 def number(s):
     return s.value() or 0
 
 
 def is_expiring(s):
-    return getattr(s.client.get(s.name), "expires_at", None) is not None
+    return getattr(s.entry(), "expires_at", None) is not None
 
 
 def holds_lock(s):

@@ -14,7 +14,7 @@ import callers
 import httpx
 import kit
 import stormo
-from changing_calls import Call, Subject
+from changing_calls import KEY_WRITES, Call, Subject
 
 AUTHORIZATION = {"Authorization": f"Bearer {kit.TOKEN}"}
 NETWORK_FATES = ("is lost", "loses its response", "arrives late")
@@ -29,6 +29,9 @@ GRACE_SECONDS = 0.3
 # A gateway rightly writes nothing for an attempt that a busy machine has delayed past the window of its write id.
 MISSED_WINDOW = b"missed the window of its write id"
 TRIES = 3
+# A blind rival may overwrite an effect unseen, and a write counts as done just before such an overwrite. A recording rival knows
+# each effect that it takes back, so a call that returns must have had one.
+BLIND, RECORDING = "blind", "recording"
 
 _whole_fleet = threading.Lock()
 
@@ -41,11 +44,11 @@ class Case(NamedTuple):
     write: int
     # Whether the subject was written just before, so that the nodes use a ballot that they promised then.
     is_just_written: bool
-    has_rival: bool
+    rival: str | None
 
     def __str__(self):
         where = f" write {self.write}" if self.fate in GATEWAY_FATES else ""
-        more = ", just written" * self.is_just_written + ", with a rival" * self.has_rival
+        more = ", just written" * self.is_just_written + f", with a {self.rival} rival" * bool(self.rival)
         return f"{self.call.title} ({self.package}) {self.fate}{where}{more}"
 
 
@@ -148,9 +151,9 @@ class Lane:
         assert ("first=w2." in attempt.request.target) == call.is_named, f"it began with {attempt.request.target}"
         during = kit.eventually(tally.count) if call.fires and outcome == "returned" else tally.count()
         assert during <= (outcome != "refused"), f"it {outcome} after {during} effects: {error}"
-        # A rival may undo an effect that came just after it had looked.
-        assert during == 1 or outcome != "returned" or case.has_rival, "it returned without an effect"
-        assert outcome != "unknown" or not call.is_exact or case.has_rival, f"its outcome is unknown: {error}"
+        may_hide_effect = case.rival == BLIND and call.is_undone_by_rival
+        assert during == 1 or outcome != "returned" or may_hide_effect, "it returned without an effect"
+        assert outcome != "unknown" or not call.is_exact or case.rival, f"its outcome is unknown: {error}"
         tally.undo(call.undo)
         is_met = attempt.finish()
         total = tally.count()
@@ -189,9 +192,18 @@ class Tally:
 
     def undo(self, action):
         if action:
-            before = self.count()
+            before = self._call.effects(self._subject)
             action(self._subject)
-            self._undone = before - self._call.effects(self._subject)
+            # An effect that arrives between the two counts is still there, and is counted later.
+            self._undone += max(0, before - self._call.effects(self._subject))
+
+    def undo_and_record(self):
+        """Only a key can be read and written in one step. Any other effect is undone only once it has been seen."""
+        call, subject = self._call, self._subject
+        if write := KEY_WRITES.get(call.undo):
+            self._undone += call.effects(subject.exchange(write(subject)))
+        elif call.effects(subject):
+            self.undo(call.undo)
 
 
 class FirstAttempt:
@@ -213,7 +225,9 @@ class FirstAttempt:
                 request.forward()
             elif self._case.fate in GATEWAY_FATES:
                 self._response = self._lane.interrupt(self._case.fate, self._case.write, request)
-            if self._case.has_rival:
+            if self._case.rival == RECORDING:
+                self._tally.undo_and_record()
+            elif self._case.rival:
                 self._tally.undo(self._case.call.rival or self._case.call.undo)
         except (AssertionError, OSError, httpx.HTTPError, stormo.StormoError) as error:
             self._failure = error

@@ -20,7 +20,7 @@ from changing_calls import CALLS, EXEMPT, READS, ROUTES_WITHOUT_KEY
 
 LANES = 16
 # The whole sweep runs in parts, so that each ends within the runner's limit.
-PARTS = 8
+PARTS = 11
 SAMPLE_SIZE = 150
 # The shapes that have gone wrong before. Each is a call's title, a fate, a write, and whether the key was just written.
 KNOWN = [
@@ -40,13 +40,17 @@ KNOWN = [
 ]
 
 
+def rivals(call):
+    return (None, fates.BLIND, fates.RECORDING) if call.is_undone_by_rival else (None, fates.BLIND)
+
+
 def all_cases():
     """A fate of the gateway stands for that fate at each of its writes."""
     all_fates = (*fates.NETWORK_FATES, *fates.GATEWAY_FATES)
     return [
-        fates.Case(call, package, fate, 0, is_just_written, has_rival)
+        fates.Case(call, package, fate, 0, is_just_written, rival)
         for call in CALLS
-        for package, fate, is_just_written, has_rival in itertools.product(call.packages, all_fates, (False, True), (False, True))
+        for package, fate, is_just_written, rival in itertools.product(call.packages, all_fates, (False, True), rivals(call))
     ]
 
 
@@ -104,7 +108,7 @@ def test_every_call_of_the_packages_is_swept_or_exempt(node_project):
 def test_a_sample_of_all_fates(sweep):
     calls, dice = {call.title: call for call in CALLS}, random.Random(103)
     known = [
-        fates.Case(calls[title], package, fate, write, is_just_written, False)
+        fates.Case(calls[title], package, fate, write, is_just_written, None)
         for title, fate, write, is_just_written in KNOWN
         for package in calls[title].packages
     ]
@@ -116,8 +120,9 @@ def test_named_write_ids_and_increments_with_and_without_a_rival(sweep):
     calls = [call for call in CALLS if call.is_named or call.title == "increment"]
     kinds, dice = (("loses its response", "arrives late"), ("dies after",), ("freezes before",)), random.Random(120)
     cases = [
-        fates.Case(call, dice.choice(call.packages), dice.choice(kind), 1, dice.random() < 0.5, has_rival)
-        for call, kind, has_rival in itertools.product(calls, kinds, (False, True))
+        fates.Case(call, dice.choice(call.packages), dice.choice(kind), 1, dice.random() < 0.5, rival)
+        for call, kind in itertools.product(calls, kinds)
+        for rival in rivals(call)
     ]
     # A failed comparison only reads, and a delayed record is declined if a busy machine delays its id by over 64 ms.
     may_not_write = ("compare_and_set, refused", "publish_later")

@@ -103,7 +103,7 @@ def script_suites(program, earlier_program):
         tests_in("PythonClient/interruptions", "PythonClient/test_interruptions.py"),
         tests_in("PythonClient/rest", "PythonClient", f"not ({both} or {separate})"),
         tests_in("RetrySweep/sample", "PythonClient/test_sweep.py", "not test_whole_sweep"),
-        *(tests_in(f"RetrySweep/whole/{part}", "PythonClient/test_sweep.py", f"test_whole_sweep[{part}]", 1200) for part in range(8)),
+        *(tests_in(f"RetrySweep/whole/{part}", "PythonClient/test_sweep.py", f"test_whole_sweep[{part}]", 1200) for part in range(11)),
         tests_in("Guard", "Guard"),
         tests_in("Streams/topics", "Streams/test_streams.py"),
         tests_in("Streams/watches", "Streams/test_watches.py"),
