@@ -148,12 +148,26 @@ def give_up_in_asyncio(url, name, is_due, has_left):
 
 
 def give_up_in_a_thread(url, name, is_due, has_left):
-    earlier = signal.signal(signal.SIGUSR1, signal.default_int_handler)
-    in_background(lambda: is_due.wait() and signal.pthread_kill(threading.main_thread().ident, signal.SIGUSR1))
+    is_handled = threading.Event()
+
+    def interrupt_once(*_):
+        if not is_handled.is_set():
+            is_handled.set()
+            raise KeyboardInterrupt
+
+    def send_signals():
+        """Python does not wake a thread for a signal that arrives just before it blocks."""
+        is_due.wait()
+        while not is_handled.wait(0.05):
+            signal.pthread_kill(threading.main_thread().ident, signal.SIGUSR1)
+
+    earlier = signal.signal(signal.SIGUSR1, interrupt_once)
+    await_sender = in_background(send_signals)
     with stormo.Client(url, token=kit.TOKEN) as client:
         with pytest.raises(KeyboardInterrupt), client.lock(name, ttl=600):
             pass
         has_left()
+    await_sender()
     signal.signal(signal.SIGUSR1, earlier)
 
 
