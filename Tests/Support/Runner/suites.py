@@ -87,7 +87,7 @@ def script_suites(program, earlier_program):
     views = "test_comparison or one-of-three-killed or all-disks-full or gateway-cut-off or two-replicas-killed"
     sites = "half-of-the-nodes or five-replicas or unsafe-large-zone"
     both = "test_browser or test_examples or test_scenarios or test_workers"
-    separate = "test_worker_model or test_sharing or test_named_ids or test_interruptions or test_sweep"
+    separate = "test_worker_model or test_sharing or test_named_ids or test_interruptions or test_sweep or test_locks"
     proxies = "test_proxies or test_live_page"
     # Each worker meets one kind of queue.
     sample = "[sync-owning] or [asyncio-ordered] or [node-owning_ordered] or [command-shared]"
@@ -99,6 +99,7 @@ def script_suites(program, earlier_program):
             for queue in ("shared", "owning", "ordered", "owning_ordered")
         ),
         tests_in("PythonClient/sharing", "PythonClient", "test_sharing"),
+        tests_in("PythonClient/locks", "PythonClient", "test_locks"),
         tests_in("PythonClient/named-ids", "PythonClient", "test_named_ids"),
         tests_in("PythonClient/interruptions", "PythonClient/test_interruptions.py"),
         tests_in("PythonClient/rest", "PythonClient", f"not ({both} or {separate})"),
