@@ -156,6 +156,8 @@ FRAMES = [
     ("timeRequest", "timeRequest", {}, {}),
     ("timeReading", "timeReading", {"host_ms": 1, "time_ms": 6, "decided_ms": 5, "floor_ms": 3, "is_floor_agreed": True, "leads": {
         "changed_ms": 5, "settles_ms": 9, "periods": [{"from_ms": 5, "day_ms": 7}]}}, {}),
+    ("timeSteps", "timeSteps", {"changed_ms": 9, "steps": [
+        {"start_ms": 5, "length_ms": 4, "taken_back_ms": 1, "settles_ms": 12}]}, {}),
     ("peersRequest", "peersRequest", {}, {"request_id": 3}),
     ("peers", "peers", {"clock_ms": 1_767_225_600_123, "clock_drift_max_ms": 500, "peers": [
         {"node": 0x2222222222222222, "failure": None, "silent_ms": 120, "clock_ms": 1_767_225_600_124},

@@ -16,7 +16,7 @@ enum InternalMessage {
     /// The replica has stored a transaction's slot.
     indirect case slotStored(Key, plannedBy: Ballot?)
     /// The replica has stored a delayed record or a schedule.
-    case timerStored(Key, TimerLane.Part)
+    case timerStored(Key, TimerPart)
     /// The own replica's answer.
     case answer(RequestID, Message)
     /// More operations on a key may run.

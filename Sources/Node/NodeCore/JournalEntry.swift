@@ -68,8 +68,8 @@ package enum NodeFact: UInt8, Sendable, Hashable, CaseIterable {
     case unstoredPromises = 13
     /// Directories of 0.6.0 to 0.8.0 hold it. Nothing reads it.
     case memberFeatures = 14
-    /// An outage that retention does not count yet; see `DoubtedOutage`.
-    case doubtedOutage = 15
+    /// The spans that the cluster's time has skipped; see `StoredSteps`.
+    case timeSteps = 15
     /// See `StoredProtocolVersion`.
     case protocolVersion = 16
 }

@@ -78,6 +78,11 @@ package enum Mutation: String, BreakableRule {
     case nodesDriftApart, timeForgetsFloor
     /// The time steps only before a node serves, and retention doubts the step.
     case wokenNodeServes, pausedNodeServes, lateFloorStepsTime, outageAgesAtOnce, withdrawnOutageAges
+    /// A step of the time ends nothing that precedes it before its probation, and nothing by the part that was taken back.
+    case outageCountsAtOnce, sleepCountsAtOnce, catchUpCountsAtOnce, stepNeverTakenBack, stepNeverCounts
+    /// All nodes know the same steps, which revive nothing.
+    case startForgetsSteps, stepsStayLocal, nodeAheadServes, loneCatchUpIsDoubted, stepBeginsAtEarliestNode
+    case confirmationEndsAtOnce
     /// A new owner takes its copy from replicas that do not know the joint epoch yet.
     case copyBeforeJointEpoch
     /// A new owner copies from one replica.
@@ -299,6 +304,8 @@ package enum Mutation: String, BreakableRule {
         .minorityMovesTime, .loneNodeSetsTime, .loneFloorMovesTime, .startIgnoresRunningNodes, .slewIsUnbounded,
         .leapFollowedAtOnce, .leapStepsTime, .startForgetsLead, .leapNeverFollowed, .timeOfDayStaysAhead,
         .nodesDriftApart, .timeForgetsFloor, .wokenNodeServes, .pausedNodeServes, .lateFloorStepsTime,
-        .outageAgesAtOnce, .withdrawnOutageAges, .confirmationUndone,
+        .outageAgesAtOnce, .withdrawnOutageAges, .confirmationUndone, .outageCountsAtOnce, .sleepCountsAtOnce,
+        .catchUpCountsAtOnce, .stepNeverTakenBack, .stepNeverCounts, .startForgetsSteps, .stepsStayLocal,
+        .nodeAheadServes, .loneCatchUpIsDoubted, .stepBeginsAtEarliestNode, .confirmationEndsAtOnce,
     ]
 }

@@ -108,7 +108,7 @@ package struct Node {
             partitions.beginLeaving()
             rollback.save(&context)
             context.promises.close(in: context.store)
-        case .recordAges(let ages): context.recordAges = ages
+        case .clockHistory(let history): context.clockHistory = history
         case .roundTrip(let node, let ms): distances.record(roundTripMs: ms, to: node, &context)
         case .tick: tick()
         }

@@ -19,7 +19,7 @@ struct NodeContext {
     /// The time of the input that is being handled.
     private(set) var time: NodeTime
     private var hasKnownTime = false
-    var recordAges = RecordAges()
+    var clockHistory = ClockHistory()
     /// The cluster's clock as this node has it.
     var clock: HybridClock
     /// Spreads the pauses of colliding proposers.
@@ -88,6 +88,9 @@ struct NodeContext {
 
     /// The time by which timers fire, in milliseconds since 1970. Unlike the cluster's time, it follows clocks that are set back.
     var timeOfDayMs: UInt64 { time.wallMs.less(time.settledLeadMs) }
+
+    /// Every comparison with a cell's expiry goes through these.
+    var steps: TimeSteps { clockHistory.steps }
 
     /// The next input comes at this time. Stamps from before the cluster's time was known are void: no ballot has used them.
     mutating func advance(to time: NodeTime) {
@@ -202,7 +205,7 @@ struct NodeContext {
         if TransactionSlot.isOne(key) {
             post(.slotStored(key, plannedBy: TransactionSlot.planner(in: state)))
         } else if key.bytes.starts(with: TimerKey.prefix), let cell = state.accepted?.cell, case .value = cell.content {
-            post(.timerStored(key, TimerLane.Part(of: key, cell, underLeadMs: time.settledLeadMs)))
+            post(.timerStored(key, TimerPart(of: key, cell, among: TimerDivision(self))))
         } else if let version = state.accepted?.cell.version {
             signals.record(version, of: key)
         }

@@ -7,12 +7,12 @@ package struct NodeTime: Sendable, Hashable {
         case agreed
         /// The time is agreed, but an earlier run of this node has gone beyond it. It can give out no ballot.
         case behindOwnFloor
-        /// The node has just started or woken, and has only its host's clock.
+        /// The node has just started or woken and has only its host's clock, or it has run ahead of most nodes.
         case awaited
         /// The node has found neither a running node nor a majority since then.
         case unavailable
 
-        /// Whether the time is the cluster's. Only a suspension of the host changes that back.
+        /// Whether the time is the cluster's. Only a suspension of hosts changes that back.
         package var isKnown: Bool { self == .agreed || self == .behindOwnFloor }
     }
 
@@ -75,7 +75,7 @@ package enum NodeInput: Sendable {
     /// The store serves the reads of a `NodeOutput.load` from memory, for as long as this input is handled.
     case loaded(LoadID)
     /// The node's clock has begun or ceased to doubt a part of the cluster's time.
-    case recordAges(RecordAges)
+    case clockHistory(ClockHistory)
     /// A peer has responded to a request for its clocks after so many milliseconds.
     case roundTrip(to: NodeID, ms: UInt64)
     /// No other node can connect to this one although it connects to them, or that has ended.

@@ -7,7 +7,7 @@ import WireTransport
 struct NodeClock {
     enum Reception {
         case otherFrame
-        case unrequested
+        case untimed
         case timed(roundTripMs: UInt64)
     }
 
@@ -24,15 +24,17 @@ struct NodeClock {
     private var nextReviewMs: UInt64 = 0
     /// The millisecond in which the host was last found not to have slept.
     private var awakeMs: UInt64 = 0
-    private var reportedAges = RecordAges()
-    private var mayAgesDiffer = true
+    private var reportedHistory = ClockHistory()
+    private var mayHistoryDiffer = true
+    private var storedSteps: TimeSteps
 
     init(of core: borrowing Node, storage: StorageEngine) {
         agreed = AgreedTime(stored: storage.fact(.agreedTime))
+        let floorMs = max(core.earlierTimeMs, agreed.storedMs ?? 0)
+        storedSteps = StoredSteps.decode(storage.fact(.timeSteps), floorMs: floorMs, waitMs: core.limits.clockLeapWaitMs)
         cluster = ClusterClock(
-            of: core.identity.id, limits: core.limits, floorMs: max(core.earlierTimeMs, agreed.storedMs ?? 0),
-            isFloorAgreed: agreed.storedMs != nil, leads: agreed.leads,
-            doubtedMs: DoubtedOutage.decode(storage.fact(.doubtedOutage)), at: Self.host)
+            of: core.identity.id, limits: core.limits, floorMs: floorMs, isFloorAgreed: agreed.storedMs != nil,
+            leads: agreed.leads, steps: storedSteps, at: Self.host)
         if let ring = core.ring { follow(ring) }
     }
 
@@ -42,7 +44,6 @@ struct NodeClock {
     }
 
     var standing: NodeTime.Standing { cluster.standing }
-    var reading: TimeReading { cluster.reading(at: Self.host) }
     var statistics: [NodeStatistics.Item] { cluster.statistics }
 
     /// A request can be the first thing that a woken node sees, so this looks for a suspension too.
@@ -54,21 +55,21 @@ struct NodeClock {
         return cluster.time(atMs: nowMs)
     }
 
-    /// Returns what the core has to know before it acts on the time. The outage is journalled before that step can raise the node's floor.
-    mutating func takeChangedAges(storingIn storage: StorageEngine) -> RecordAges? {
-        guard exchange(&mayAgesDiffer, with: false) else { return nil }
-        let ages = cluster.recordAges
-        if storage.acceptsDeletions, DoubtedOutage.decode(storage.fact(.doubtedOutage)) != ages.doubtedMs {
-            _ = storage.apply(.fact(.doubtedOutage, DoubtedOutage.encode(ages.doubtedMs)))
+    /// Returns what the core has to know before it acts on the time. A step is journalled before it can raise the node's floor.
+    mutating func takeChangedHistory(storingIn storage: StorageEngine) -> ClockHistory? {
+        guard exchange(&mayHistoryDiffer, with: false) else { return nil }
+        let history = cluster.history
+        if storage.acceptsDeletions, exchange(&storedSteps, with: history.steps) != history.steps {
+            _ = storage.apply(.fact(.timeSteps, StoredSteps.encode(history.steps)))
         }
-        return exchange(&reportedAges, with: ages) == ages ? nil : ages
+        return exchange(&reportedHistory, with: history) == history ? nil : history
     }
 
     private mutating func reviewCluster(isConfirmed: Bool = false) {
         let host = Self.host
         if cluster.needsReview(at: host) { nextPollMs = 0 }
         cluster.review(at: host, isConfirmed: isConfirmed)
-        mayAgesDiffer = true
+        mayHistoryDiffer = true
     }
 
     mutating func follow(_ ring: Ring) {
@@ -110,10 +111,23 @@ struct NodeClock {
         return (.timeRequest, Self.requestID)
     }
 
+    /// The steps go first, so that nobody takes this node's time without them.
+    func respond(to request: RequestID, on connection: Connection) {
+        if connection.version == Handshake.version, cluster.steps != TimeSteps() {
+            connection.send(.timeSteps(cluster.steps), requestID: .oneWay, answer: true)
+        }
+        connection.send(.timeReading(cluster.reading(at: Self.host)), requestID: request, answer: true)
+    }
+
     /// Takes in a response to `beginRequest`.
     mutating func receive(_ frame: Frame, on connection: Connection) -> Reception {
+        if case .timeSteps(let steps) = frame.message {
+            cluster.record(steps)
+            mayHistoryDiffer = true
+            return .untimed
+        }
         guard case .timeReading(let reading) = frame.message else { return .otherFrame }
-        guard let sentMs = sentMs.removeValue(forKey: ObjectIdentifier(connection)) else { return .unrequested }
+        guard let sentMs = sentMs.removeValue(forKey: ObjectIdentifier(connection)) else { return .untimed }
         let receivedMs = SystemClock.monotonicMs
         cluster.record(reading, of: connection.peer.id, sentMs: sentMs, receivedMs: receivedMs)
         if !standing.isKnown { nextReviewMs = 0 }

@@ -11,7 +11,7 @@ extension NodeDriver {
         let request = frame.header.requestID
         switch frame.message {
         case .peersRequest: connection.send(.peers(peerReport), requestID: request, answer: true)
-        case .timeRequest: connection.send(.timeReading(clock.reading), requestID: request, answer: true)
+        case .timeRequest: clock.respond(to: request, on: connection)
         case .confirmClocks:
             clock.confirm()
             connection.send(observer.audited(.done), requestID: request, answer: true)

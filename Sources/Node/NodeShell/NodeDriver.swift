@@ -247,7 +247,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
     /// and hands it to the core.
     private func updateTime() -> NodeTime {
         let time = clock.now()
-        if let ages = clock.takeChangedAges(storingIn: storage) { core.handle(.recordAges(ages), at: time) }
+        if let history = clock.takeChangedHistory(storingIn: storage) { core.handle(.clockHistory(history), at: time) }
         return time
     }
 
@@ -523,7 +523,7 @@ final class NodeDriver: ConnectionDelegate, @unchecked Sendable {
             if case .pong = frame.message { return observer.ponged(peer, frame.header.requestID) }
             switch clock.receive(frame, on: connection) {
             case .otherFrame: break
-            case .unrequested: return
+            case .untimed: return
             case .timed(let roundTripMs):
                 inbound.recordResponse(from: connection.peer, nowMs: SystemClock.monotonicMs)
                 return handle(.roundTrip(to: peer, ms: roundTripMs))

@@ -19,7 +19,7 @@ import Wire
         #expect(AgreedTime(stored: [3] + Self.version1.dropFirst()).storedMs == nil)
     }
 
-    @Test func `an agreed time is stored once, and again for a new lead and under a positive one`() {
+    @Test func `an agreed time is stored every ten seconds, and for a new lead`() {
         var fact = AgreedTime(stored: nil)
         func renew(afterMs: UInt64, leadMs: Int64 = 0, _ standing: NodeTime.Standing = .agreed) -> [UInt8]? {
             fact.renew(
@@ -28,11 +28,11 @@ import Wire
         }
         #expect(renew(afterMs: 0, .unavailable) == nil && renew(afterMs: 0, .behindOwnFloor) == nil)
         #expect(renew(afterMs: 0) == Self.version1)
-        #expect(renew(afterMs: 60_000) == nil)
+        #expect(renew(afterMs: 9_000) == nil && renew(afterMs: 55_000) != nil)
         #expect(renew(afterMs: 60_000, leadMs: 5_000) != nil)
         #expect(renew(afterMs: 61_000, leadMs: 5_000) == nil)
         #expect(renew(afterMs: 70_000, leadMs: 5_000) != nil)
         #expect(AgreedTime(stored: renew(afterMs: 70_001, leadMs: -5_000)).leads == leads(-5_000))
-        #expect(renew(afterMs: 900_000, leadMs: -5_000) == nil)
+        #expect(renew(afterMs: 79_000, leadMs: -5_000) == nil)
     }
 }

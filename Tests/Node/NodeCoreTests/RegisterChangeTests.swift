@@ -9,7 +9,7 @@ import Wire
         Cell(version: ballot(version), base: nil, content: .value([7]), expiryMs: expiryMs)
     }
     private func evaluate(_ change: RegisterChange, _ current: Cell?) -> ChangeEffect {
-        change.evaluate(current: current, ballot: ballot(100), stampMs: now)
+        change.evaluate(current: current, ballot: ballot(100), stampMs: now, TimeSteps())
     }
 
     @Test func anOverwriteHasNoBase() {

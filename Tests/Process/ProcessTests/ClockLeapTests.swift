@@ -137,7 +137,7 @@ extension ProcessTests {
             withExtendedLifetime(store) {}
         }
 
-        @Test func `a lock that is taken as the hosts wake lasts, and one from before has ended`() async throws {
+        @Test func `a lock that is taken as the hosts wake lasts, and one from before ends at a confirmation`() async throws {
             try await withCluster(faking: 3) { cluster, client, clock in
                 #expect(try await client.acquire("old", owner: "first", ttlMs: 600_000).applied)
                 try clock.set(aheadBySeconds: 7_200, suspendedSeconds: 7_200)
@@ -145,10 +145,78 @@ extension ProcessTests {
                     _ = try await client.acquire("new", owner: "first", ttlMs: 600_000)
                     return true
                 }
-                try await eventually("the old lock has ended", cluster.running) {
-                    try await client.holder(ofLock: "old") == nil
-                }
+                #expect(try await client.holder(ofLock: "old")?.owner == "first")
+                try await cluster.expect("clock confirm")
+                #expect(try await client.holder(ofLock: "old") == nil)
                 #expect(try await client.holder(ofLock: "new")?.owner == "first")
+            }
+        }
+
+        @Test func `a boot with clocks ahead ends no key, lock, delay or stored outcome`() async throws {
+            let store = try TestDirectory()
+            try await withCluster(faking: 3) { cluster, client, clock in
+                let dueMs = SystemClock.wallMs + Self.hourMs
+                for number in 0..<100 { try await client.put(Key("session/\(number)"), "1", ttlMs: Self.hourMs) }
+                #expect(try await client.acquire("lock", owner: "first", ttlMs: 600_000).applied)
+                try await cluster.expect("topic publish t later --delay 1h")
+                try await cluster.expect("topic publish t dated --at \(Timestamp.rfc3339(milliseconds: dueMs))")
+                var payment = Transaction()
+                payment.increment("balance", by: 1)
+                try await client.transact(payment, idempotencyKey: "payment")
+                func expectNothingEnded(after delayed: String, _ expected: [String]) async throws {
+                    try await cluster.expect("topic publish t \(delayed) --delay 1s")
+                    try await eventually("only a new delay ends", cluster.running) {
+                        try await records(client) == expected
+                    }
+                    #expect(try await client.scan(prefix: Array("session/".utf8), limit: 200).items.count == 100)
+                    #expect(try await !client.acquire("lock", owner: "second", ttlMs: 600_000).applied)
+                    try await client.transact(payment, idempotencyKey: "payment")
+                    #expect(try await client.get("balance")?.value == Array("1".utf8))
+                }
+                func boot() async throws {
+                    for process in cluster.running { try await process.killNow() }
+                    for index in 0..<3 { try cluster.start(index) }
+                    try await eventually("the nodes serve", cluster.running) {
+                        try await client.put("k", "v")
+                        return try await records(client).first == "first"
+                    }
+                }
+                for process in cluster.running { process.signal(SIGSTOP) }
+                try clock.set(aheadBySeconds: Self.month)
+                try await boot()
+                try await expectNothingEnded(after: "a", ["first", "a"])
+                try clock.set(aheadBySeconds: 0)
+                try await cluster.expectStatus(0, "ahead of the time of day", within: 90)
+                try await boot()
+                try await cluster.expect("clock confirm")
+                try await expectNothingEnded(after: "b", ["first", "a", "b"])
+                #expect(isNear(try await client.get("session/0")?.expiryMs, dueMs))
+                #expect(try await client.scheduledRecords("t").records.map { isNear($0.dueMs, dueMs) } == [true, true])
+                try await cluster.expect("backup save \(store.path)/backups")
+            }
+            try await TestCluster.with(nodes: 3) { cluster, client in
+                try await cluster.waitUntilReady(client)
+                try await cluster.expect("backup restore \(store.path)/backups")
+                #expect(try await client.get("session/0") != nil)
+            }
+            withExtendedLifetime(store) {}
+        }
+
+        @Test func `after a real outage, a confirmation ends what is overdue and nothing else`() async throws {
+            try await withCluster(faking: 3) { cluster, client, clock in
+                try await client.put("old", "1", ttlMs: Self.hourMs)
+                try await cluster.expect("topic publish t later --delay 1h")
+                for process in cluster.running { try await process.killNow() }
+                try clock.set(aheadBySeconds: Self.month)
+                for index in 0..<3 { try cluster.start(index) }
+                try await eventually("the nodes serve", cluster.running) {
+                    try await client.put("new", "1", ttlMs: 600_000)
+                    return try await records(client) == ["first"]
+                }
+                try await cluster.expect("clock confirm")
+                #expect(try await client.get("old") == nil)
+                #expect(try await client.get("new") != nil)
+                try await eventually("the delay ends", cluster.running) { try await records(client) == ["first", "later"] }
             }
         }
 
@@ -224,7 +292,9 @@ extension ProcessTests {
                 try clock.set(aheadBySeconds: 12 * Self.month)
                 cluster.places.withLock { for index in 0..<3 { $0[index].environment = clock.environment } }
                 for index in 0..<3 { try cluster.start(index) }
-                try await eventually("the key has expired", cluster.running) { try await client.get("session") == nil }
+                try await eventually("the nodes serve", cluster.running) { try await client.get("session") != nil }
+                try await cluster.expect("clock confirm")
+                #expect(try await client.get("session") == nil)
             }
         }
 

@@ -64,7 +64,7 @@ import Wire
             97:bootstrapVote 98:gossip 99:ringRequest 100:ringState 101:rangesTransferred 102:changeRing 103:ringPlan 104:forgetMember \
             105:done 106:diskProbe 107:diskProbed 90:distanceReport 91:distantRequest 92:distantNodes 111:diskReport 110:confirmClocks \
             112:rangeRequest 113:rangePage 114:treeRequest 115:tree 116:collect 117:collected \
-            118:repairRequest 119:repairStatus 120:marks 121:extentsRequest 122:extents 123:topicCopiesRequest 124:queueCopiesRequest 126:timeRequest 127:timeReading 128:ping 129:pong 130:reachRequest 131:reach 132:aboutRequest 133:about \
+            118:repairRequest 119:repairStatus 120:marks 121:extentsRequest 122:extents 123:topicCopiesRequest 124:queueCopiesRequest 126:timeRequest 127:timeReading 93:timeSteps 128:ping 129:pong 130:reachRequest 131:reach 132:aboutRequest 133:about \
             134:eventsRequest 135:events 136:historyRequest 137:history 138:tapRequest 139:tapped 140:countRequest \
             141:counts 142:traceRequest 143:spans
             """

@@ -130,6 +130,7 @@ enum Samples {
                 TimeReading(
                     hostMs: 1, timeMs: 6, decidedMs: 5, floorMs: 3, isFloorAgreed: true,
                     leads: .init(changedMs: 5, settlesMs: 9, periods: [.init(fromMs: 5, dayMs: 7)]))),
+            .timeSteps(TimeSteps(changedMs: 9, steps: [.init(startMs: 5, lengthMs: 4, takenBackMs: 1, settlesMs: 12)])),
             .featureReport(
                 FeatureReport(processes: [.init(role: .agent, id: .none, name: "a", host: "h", features: 3)])),
         ]

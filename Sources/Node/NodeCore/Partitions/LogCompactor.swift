@@ -194,7 +194,7 @@ extension PartitionReplicas {
     /// The append time before which emptied batches become gaps. The batches of a recent restore are older than their producer.
     private func joinedBeforeMs(in partition: Partition, _ context: NodeContext) -> UInt64 {
         guard !partition.keepsMarkers else { return 0 }
-        return context.recordAges.cutoffMs(ageMs: limits.emptiedBatchAgeMs, atMs: context.wallMs)
+        return context.clockHistory.cutoffMs(ageMs: limits.emptiedBatchAgeMs, atMs: context.wallMs)
     }
 
     /// A batch without what may go; nil when all of it stays.

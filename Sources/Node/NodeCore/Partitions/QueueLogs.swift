@@ -43,7 +43,7 @@ extension TopicRegister {
     /// The append time before which a partition has only expired dead letters. The client that found them cannot doubt an outage.
     func lettersKeptFromMs(in partition: PartitionID, _ context: NodeContext) -> UInt64 {
         guard let expired = letters?.expired, configuration.keepsEverything,
-            expired.closedMs < context.recordAges.cutoffMs(ageMs: LetterExpiry.keptMs, atMs: context.wallMs)
+            expired.closedMs < context.clockHistory.cutoffMs(ageMs: LetterExpiry.keptMs, atMs: context.wallMs)
         else { return 0 }
         return expired[partition.index]
     }

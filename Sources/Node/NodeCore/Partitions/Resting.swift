@@ -71,7 +71,7 @@ extension NodeInput {
     /// Operations on keys must disturb no partition: reviews of topics make some all the time.
     var disturbed: Disturbed {
         switch self {
-        case .tick, .recordAges, .roundTrip, .durable, .loaded, .channelClosed, .requests, .answer, .answers: .none
+        case .tick, .clockHistory, .roundTrip, .durable, .loaded, .channelClosed, .requests, .answer, .answers: .none
         case .request(_, _, _, let message): message.disturbed
         case .peerUp, .peerDown, .peerStopped, .member, .seeds, .forgotten, .unreached, .leaving: .all
         }

@@ -114,7 +114,7 @@ extension PartitionReplicas {
         let topic = register.configuration
         // The batches of a running restore are old, and its producer is remembered only while the log has the last one.
         guard register.origin?.isOlder(thanMs: 0, nowMs: context.wallMs) != false else { return }
-        let oldestKeptMs = context.recordAges.cutoffMs(ageMs: topic.retentionMs, atMs: context.wallMs)
+        let oldestKeptMs = context.clockHistory.cutoffMs(ageMs: topic.retentionMs, atMs: context.wallMs)
         let agedToMs = oldestKeptMs + min(topic.retentionMs, context.wallMs)
         let isAgeLimited =
             topic.retentionMs > 0 && register.origin?.isOlder(thanMs: topic.retentionMs, nowMs: agedToMs) != false

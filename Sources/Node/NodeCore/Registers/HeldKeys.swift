@@ -52,7 +52,7 @@ extension RegisterCoordinator {
             let cell =
                 (TransactionMutation.readIgnoresBase.isOn ? release?.planned : release?.applied(to: found)) ?? found
             // Only the replicas can settle the expiry of a planned value.
-            let isUnsettled = cell.version != found.version && cell.expiryMs ?? .max <= operation.stampMs
+            let isUnsettled = cell.version != found.version && context.steps.endMs(of: cell) ?? .max <= operation.stampMs
             if !isUnsettled || TransactionMutation.readReportsPlannedExpiry.isOn {
                 return show(cell, to: operation, &context)
             }

@@ -88,7 +88,7 @@ extension RegisterCoordinator {
             guard let earlier = operations[id], case .write(let change, _) = earlier.goal else { continue }
             var answer = WriteAnswer(applied: true, version: version, expiryMs: nil, current: nil)
             if let version,
-                case .write(let cell) = change.evaluate(current: nil, ballot: version, stampMs: earlier.stampMs)
+                case .write(let cell) = change.evaluate(current: nil, ballot: version, stampMs: earlier.stampMs, context.steps)
             {
                 answer.expiryMs = cell.expiryMs
             }
@@ -110,7 +110,8 @@ extension RegisterCoordinator {
         }
         switch result {
         case .read(let accepted):
-            context.reply(channel, request, .readAnswer(ReadAnswer(cell: accepted?.cell.judged(atMs: stampMs))))
+            let cell = accepted?.cell.judged(atMs: stampMs, context.steps)
+            context.reply(channel, request, .readAnswer(ReadAnswer(cell: cell)))
         case .written(let answer): context.reply(channel, request, .writeAnswer(answer))
         case .scanned(let answer): context.reply(channel, request, .scanAnswer(answer))
         case .failed(let code, let detail): context.refuse(channel, request, code, detail)

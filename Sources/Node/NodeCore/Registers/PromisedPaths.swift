@@ -156,7 +156,7 @@ extension RegisterCoordinator {
         guard path.ballot.time.milliseconds + context.limits.resolveAgeMaxMs > context.clock.latest.milliseconds
         else { return false }
         // A value that is about to expire is judged by more clocks than this one.
-        if let expiry = path.newest.cell.expiryMs,
+        if let expiry = context.steps.endMs(of: path.newest.cell),
             expiry <= operation.stampMs + context.limits.clockDriftMaxMs + context.limits.operationTimeoutMs
         {
             return false
@@ -166,7 +166,7 @@ extension RegisterCoordinator {
         operation.newest = path.newest
         if Mutation.fastMismatchFromMemory.isOn, case .write(let wanted, _) = operation.goal,
             case .refuse = wanted.evaluate(
-                current: path.newest.cell, ballot: path.ballot, stampMs: operation.stampMs)
+                current: path.newest.cell, ballot: path.ballot, stampMs: operation.stampMs, context.steps)
         {
             finish(
                 operation,

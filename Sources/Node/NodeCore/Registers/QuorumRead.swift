@@ -67,13 +67,13 @@ extension RegisterCoordinator {
             return
         }
         let newest = operation.newest
-        if let expiry = newest?.cell.expiryMs, expiry > operation.stampMs, operation.answeredMs >= expiry {
+        if let cell = newest?.cell, let expiry = context.steps.endMs(of: cell), expiry > operation.stampMs, operation.answeredMs >= expiry {
             // A replica's clock has passed the expiry and the stamp has not: ask again with a later stamp, so that the
             // key does not flicker between readers.
             operation.stampMs = max(context.stamp().milliseconds, expiry)
             return read(operation, &context)
         }
-        if let newest, newest.isExpiryInDoubt(atMs: operation.stampMs) {
+        if let newest, newest.isExpiryInDoubt(atMs: operation.stampMs, context.steps) {
             context.counters[.serialReads] += 1
             return prepare(operation, .read, &context)
         }
@@ -113,8 +113,8 @@ extension AcceptedCell {
     /// Whether its value has expired by a stamp, and that does not settle it yet: a change that found it alive may still be
     /// on its way, under a ballot from before the expiry. Accepted again under a later ballot by a majority, it keeps such
     /// changes out, and only then may anybody learn that there is nothing.
-    func isExpiryInDoubt(atMs stampMs: UInt64) -> Bool {
-        guard case .value = cell.content, let expiry = cell.expiryMs else { return false }
+    func isExpiryInDoubt(atMs stampMs: UInt64, _ steps: TimeSteps) -> Bool {
+        guard case .value = cell.content, let expiry = steps.endMs(of: cell) else { return false }
         return expiry <= stampMs && ballot.time.milliseconds < expiry
     }
 }

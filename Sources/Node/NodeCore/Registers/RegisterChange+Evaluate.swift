@@ -14,8 +14,8 @@ extension RegisterChange {
     ///
     /// Conditional changes carry the version that they compared with as their base, so that a proposer whose answer
     /// was lost can say whether its change came before.
-    package func evaluate(current: Cell?, ballot: Ballot, stampMs: UInt64) -> ChangeEffect {
-        let live = current?.value(atMs: stampMs)
+    package func evaluate(current: Cell?, ballot: Ballot, stampMs: UInt64, _ steps: TimeSteps) -> ChangeEffect {
+        let live = current.flatMap { steps.value(of: $0, atMs: stampMs) }
         let base = current?.version ?? .zero
         switch self {
         case .put(let value, let ttlMs, let condition):
@@ -52,8 +52,8 @@ extension RegisterChange {
 
 extension Cell {
     /// The cell as answered to a client: an expired value is a tombstone.
-    func judged(atMs nowMs: UInt64) -> Cell {
-        guard case .value = content, value(atMs: nowMs) == nil else { return self }
+    func judged(atMs nowMs: UInt64, _ steps: TimeSteps) -> Cell {
+        guard case .value = content, let endMs = steps.endMs(of: self), endMs <= nowMs else { return self }
         return Cell(version: version, base: base, content: .tombstone, expiryMs: expiryMs)
     }
 }

@@ -295,7 +295,7 @@ struct RegisterCoordinator {
         }
         guard let ballot = context.freshBallot() else { return ballotsHeld(operation, &context) }
         guard !exceedsBound(ballot.time, of: operation) else { return refusePastBound(operation, &context) }
-        guard case .write(let cell) = change.evaluate(current: nil, ballot: ballot, stampMs: operation.stampMs)
+        guard case .write(let cell) = change.evaluate(current: nil, ballot: ballot, stampMs: operation.stampMs, context.steps)
         else {
             return finish(operation, .failed(.internalError, "an overwrite has no condition to refuse"), &context)
         }
@@ -357,7 +357,7 @@ struct RegisterCoordinator {
             newest = kept
         }
         if TransactionMutation.repairDropsIntent.isOn, operation.goal.newestKnown != nil { newest?.intent = nil }
-        if let expiry = newest?.expiryMs, expiry > operation.stampMs, operation.answeredMs >= expiry {
+        if let newest, let expiry = context.steps.endMs(of: newest), expiry > operation.stampMs, operation.answeredMs >= expiry {
             // The value expires while it is being looked at: judge it by a later stamp, so that it does not flicker, and
             // under a ballot from after the expiry, so that no change comes in behind that has found it alive.
             operation.stampMs = max(context.stamp().milliseconds, expiry)
@@ -369,7 +369,7 @@ struct RegisterCoordinator {
                 return finish(operation, .read(nil), &context)
             }
             let ballot = operation.ballot
-            if case .expirySweep = operation.requester { newest = newest.swept(under: ballot, context.limits) }
+            if case .expirySweep = operation.requester { newest = newest.swept(under: ballot, context) }
             if Mutation.reacceptChangesVersion.isOn { newest.version = ballot }
             propose(
                 operation, newest, ballot: ballot, .then(.read(AcceptedCell(ballot: ballot, cell: newest))), &context)
@@ -413,7 +413,7 @@ struct RegisterCoordinator {
             compared?.version = accepted.ballot
         }
         if Mutation.setComparesEpoch.isOn { compared = PartitionConfiguration.passed(compared, for: change) }
-        switch change.evaluate(current: compared, ballot: operation.ownVersion, stampMs: operation.stampMs) {
+        switch change.evaluate(current: compared, ballot: operation.ownVersion, stampMs: operation.stampMs, context.steps) {
         case .write where exceedsBound(operation.ballot.time, of: operation):
             refusePastBound(operation, over: newest, &context)
         case .write(let cell)
@@ -429,7 +429,7 @@ struct RegisterCoordinator {
             propose(operation, cell, ballot: operation.ballot, .ownWrite, &context)
         case .refuse:
             context.counters[.conditionsRefused] += 1
-            let current = newest?.judged(atMs: operation.stampMs).visible
+            let current = newest?.judged(atMs: operation.stampMs, context.steps).visible
             let result = OperationResult.written(
                 WriteAnswer(applied: false, version: nil, expiryMs: nil, current: current))
             // What the refusal is based on must hold at a quorum before it is reported.

@@ -92,13 +92,13 @@ extension RegisterCoordinator {
             {
                 toRead.append((key, scanMerge.items.count, .quorum))
                 scanMerge.items.append((key, nil))
-            } else if newest.isExpiryInDoubt(atMs: operation.stampMs), !set.isQuorum(deleters) {
+            } else if newest.isExpiryInDoubt(atMs: operation.stampMs, context.steps), !set.isQuorum(deleters) {
                 toRead.append((key, scanMerge.items.count, .serial))
                 scanMerge.items.append((key, nil))
             } else if set.isQuorum(holders) {
                 if operation.listsTombstones {
-                    scanMerge.items.append((key, newest.cell.judged(atMs: operation.stampMs).visible))
-                } else if newest.cell.value(atMs: operation.stampMs) != nil {
+                    scanMerge.items.append((key, newest.cell.judged(atMs: operation.stampMs, context.steps).visible))
+                } else if context.steps.value(of: newest.cell, atMs: operation.stampMs) != nil {
                     scanMerge.items.append((key, newest.cell))
                 }
             } else {
@@ -127,8 +127,8 @@ extension RegisterCoordinator {
         switch result {
         case .read(let accepted):
             if let cell = accepted?.cell, operation.listsTombstones {
-                scanMerge.items[item].cell = cell.judged(atMs: stampMs)
-            } else if var cell = accepted?.cell, cell.value(atMs: stampMs) != nil {
+                scanMerge.items[item].cell = cell.judged(atMs: stampMs, context.steps)
+            } else if var cell = accepted?.cell, context.steps.value(of: cell, atMs: stampMs) != nil {
                 if request.keysOnly { cell.content = .value([]) }
                 scanMerge.items[item].cell = cell
             }

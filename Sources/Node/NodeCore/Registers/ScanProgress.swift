@@ -27,7 +27,12 @@ final class ScanProgress {
         // Replicas refuse older frames, so no round that found such a key alive can still change it.
         let limits = context.limits
         let settledMs = limits.operationAgeMaxMs + limits.operationTimeoutMs + 2 * limits.clockDriftMaxMs
-        deadBeforeMs = deletedSinceMs.map { min($0, context.wallMs).less(Int64(settledMs)) }
+        // The store compares expiries as they are stored.
+        let steps = context.steps
+        deadBeforeMs = deletedSinceMs.map {
+            let endedMs = min($0, context.wallMs).less(Int64(settledMs))
+            return endedMs.less(Int64(clamping: steps.uncountedMs(atMs: endedMs)))
+        }
     }
 
     /// The most keys of a page that one member is likely to hold: its part, and two standard deviations. Nil for most of the page.

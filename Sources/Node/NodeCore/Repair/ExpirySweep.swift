@@ -79,7 +79,7 @@ struct ExpirySweep {
             return end(pass, nowMs: context.nowMs)
         }
         for item in page.items {
-            guard let cell = item.state.accepted?.cell, cell.isLongExpired(atMs: context.wallMs, context.limits),
+            guard let cell = item.state.accepted?.cell, cell.isLongExpired(atMs: context.wallMs, context),
                 cell.contentBytes >= limits.sweepValueBytesMin,
                 includes(cell, on: ring.replicas(of: item.key.token), in: pass.scope, context)
             else { continue }
@@ -97,7 +97,7 @@ struct ExpirySweep {
             let living = replicas.filter { !context.isDead($0) }
             let lacksOnlyMinority = living.count < replicas.count && 2 * living.count > replicas.count
             return lacksOnlyMinority && living.first == context.identity.id
-                && (cell.expiryMs ?? 0) + context.limits.graceMs < context.wallMs
+                && (context.steps.endMs(of: cell) ?? 0) + context.limits.graceMs < context.wallMs
         }
     }
 
@@ -121,15 +121,15 @@ struct ExpirySweep {
 
 extension Cell {
     /// Whether it is a value that has expired by every clock that the cluster tolerates.
-    fileprivate func isLongExpired(atMs nowMs: UInt64, _ limits: CoreLimits) -> Bool {
-        guard case .value = content, intent == nil, let expiryMs else { return false }
-        return expiryMs + 2 * limits.clockDriftMaxMs <= nowMs
+    fileprivate func isLongExpired(atMs nowMs: UInt64, _ context: NodeContext) -> Bool {
+        guard case .value = content, intent == nil, let endMs = context.steps.endMs(of: self) else { return false }
+        return endMs + 2 * context.limits.clockDriftMaxMs <= nowMs
     }
 
     /// What the sweep proposes for the newest cell under a promised ballot: the tombstone that clients see of an expired value
     /// already, with the same version, or else the cell itself.
-    func swept(under ballot: Ballot, _ limits: CoreLimits) -> Cell {
-        guard isLongExpired(atMs: ballot.time.milliseconds, limits) || Mutation.sweepFreesLiveValues.isOn else {
+    func swept(under ballot: Ballot, _ context: NodeContext) -> Cell {
+        guard isLongExpired(atMs: ballot.time.milliseconds, context) || Mutation.sweepFreesLiveValues.isOn else {
             return self
         }
         return Cell(version: version, base: base, content: .tombstone, expiryMs: expiryMs)

@@ -24,7 +24,9 @@ extension NodeContext {
 
     /// Whether a register could be forgotten, as far as this replica knows.
     func isDroppable(_ state: RegisterState) -> Bool {
-        ageClockMs > limits.graceMs && state.isDead(beforeMs: ageClockMs - limits.graceMs)
+        let beforeMs = ageClockMs - min(ageClockMs, limits.graceMs)
+        guard let cell = state.accepted?.cell, state.isDead(beforeMs: beforeMs) else { return false }
+        return cell.content == .tombstone || steps.endMs(of: cell) ?? 0 < beforeMs
     }
 }
 

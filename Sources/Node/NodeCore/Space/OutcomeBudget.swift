@@ -49,7 +49,7 @@ extension NodeContext {
     @inline(__always)
     mutating func claimRefusal(of operation: Operation, writing cell: Cell, over newest: Cell?) -> ErrorMessage? {
         guard !space.isAmple, SystemKeys(operation.key) == .response, operation.versions.isEmpty,
-            cell.content != .tombstone, newest?.value(atMs: operation.stampMs) == nil
+            cell.content != .tombstone, newest.flatMap({ steps.value(of: $0, atMs: operation.stampMs) }) == nil
         else { return nil }
         return outcomeRefusal(of: operation.key, bytes: cell.contentBytes)
     }

@@ -4,7 +4,7 @@ package import Wire
 ///
 /// Version 1 has a time. Version 2 adds the `LeadHistory`, and is written only if there is one.
 package struct AgreedTime: Sendable {
-    /// Under a positive lead the hosts' clocks cannot restore the time, so it is stored this often. Otherwise an idle node writes nothing.
+    /// An idle node raises no ceiling, and the next run would doubt all the time since it was last stored.
     private static let intervalMs: UInt64 = 10_000
 
     /// Nil in a directory of an earlier release.
@@ -22,7 +22,7 @@ package struct AgreedTime: Sendable {
 
     /// Returns the fact's next value when one is due.
     package mutating func renew(at time: NodeTime, leads: LeadHistory) -> [UInt8]? {
-        let isStale = storedMs.map { leads.leadMs > 0 && time.wallMs >= $0 + Self.intervalMs } ?? true
+        let isStale = storedMs.map { time.wallMs >= $0 + Self.intervalMs } ?? true
         guard time.standing == .agreed, isStale || leads != self.leads else { return nil }
         (storedMs, self.leads) = (time.wallMs, leads)
         var writer = ByteWriter()

@@ -76,6 +76,11 @@ struct ClockPoll {
             })
     }
 
+    /// Whether a majority of the nodes has a time, which is an offset to the monotonic clock.
+    func hasMajority(withinMs errorMs: Int64, of offsetMs: Int64) -> Bool {
+        samples.compactMap(\.time).count { abs($0.nearest(to: offsetMs) - offsetMs) <= errorMs } >= majority
+    }
+
     /// The latest time beyond `timeMs` that earlier runs have reached. An earlier release let a lone node run ahead, so its floors
     /// count only in a majority. So do all floors once the cluster serves, because a step would end leases early.
     func floorMs(beyond timeMs: UInt64, isServing: Bool) -> UInt64? {

@@ -33,6 +33,8 @@ package struct ClusterClock: Sendable {
     private static let searchMs: UInt64 = 5_000
     /// How long a leap must show before the time of day follows it. Samples from before another node's decision are replaced by then.
     private static let leapMsSeen: UInt64 = 2_000
+    /// How long a confirmed step takes to count. Every node has polled by then, so none revives what another has reported as expired.
+    private static let confirmationMs: UInt64 = 2_000
     /// The time follows the hosts' clocks by one millisecond in so many.
     private static let slewDivisor: UInt64 = 100
 
@@ -41,11 +43,13 @@ package struct ClusterClock: Sendable {
     private let leapMsMin: Int64
     /// How far nodes may be apart before they close the gap.
     private let spreadMsMax: Int64
-    /// How long a new lead is on probation.
+    /// How long a new lead or a step is on probation.
     private let leapWaitMs: UInt64
     private let pollsMax: Int
     private let floorMs: UInt64
     private let isFloorAgreed: Bool
+    /// How far an earlier run may have gone beyond its floor.
+    private let floorSlackMs: UInt64
 
     private var members: [NodeID] = []
     private var replicaSets: [[NodeID]] = []
@@ -61,9 +65,6 @@ package struct ClusterClock: Sendable {
     private var wokeMs: UInt64?
     /// Whether the node has yet to hear if the others ran on, while its host stood still as a virtual machine.
     private var mayHavePaused = false
-    /// The outages that retention does not count yet, and the monotonic time at which it does.
-    private var doubtedMs: UInt64
-    private var doubtEndMs = UInt64.max
     /// The host's clocks at the last review.
     private var host: HostClocks
     private var searchEndMs = UInt64.max
@@ -75,17 +76,20 @@ package struct ClusterClock: Sendable {
     private var offsetMs: Int64
     private var latestMs: UInt64 = 0
     private var aheadOfNodesMs: Int64 = 0
+    /// Whether most nodes are behind this one. They may step at any moment, and this node must hear of that before it serves.
+    private var isAheadOfMost = false
+    package private(set) var steps: TimeSteps
     /// Those of the earlier run until the node knows the time.
     package private(set) var leads: LeadHistory
     package private(set) var standing = NodeTime.Standing.awaited
 
-    /// An earlier run has reached `floorMs`. It is agreed if that run had its time from a majority. `doubtedMs` is that run's
-    /// `RecordAges.doubtedMs`.
+    /// An earlier run has reached `floorMs`. It is agreed if that run had its time from a majority.
     package init(
         of node: NodeID, limits: CoreLimits, floorMs: UInt64, isFloorAgreed: Bool, leads: LeadHistory = LeadHistory(),
-        doubtedMs: UInt64 = 0, at host: HostClocks
+        steps: TimeSteps = TimeSteps(), at host: HostClocks
     ) {
-        self.doubtedMs = doubtedMs
+        self.steps = Mutation.startForgetsSteps.isOn ? TimeSteps() : steps
+        floorSlackMs = limits.ballotCeilingLeadMs + limits.clockDriftMaxMs
         (own, self.host, offsetMs) = (node, host, host.offsetMs)
         self.leads = Mutation.startForgetsLead.isOn ? LeadHistory() : leads
         (self.floorMs, self.isFloorAgreed) = (Mutation.timeForgetsFloor.isOn ? 0 : floorMs, isFloorAgreed)
@@ -103,8 +107,8 @@ package struct ClusterClock: Sendable {
         return NodeTime(wallMs: timeMs, monotonicMs: monotonicMs, settledLeadMs: leadMs, standing: standing)
     }
 
-    /// It changes only in a review.
-    package var recordAges: RecordAges { RecordAges(leads: leads, doubtedMs: doubtedMs) }
+    /// It changes only in a review, and by another node's steps.
+    package var history: ClockHistory { ClockHistory(leads: leads, steps: steps) }
 
     /// Whether the host may have stood still since the last review. Another one must then precede the node's next step.
     package func needsReview(at now: HostClocks) -> Bool {
@@ -113,9 +117,10 @@ package struct ClusterClock: Sendable {
 
     private func hasSlept(suspendedMs: UInt64) -> Bool { suspendedMs > host.suspendedMs + UInt64(leapMsMin) }
 
-    /// Returns the response to a `timeRequest`.
+    /// Returns the response to a `timeRequest`. The floor of a waking node is the time that it has reached.
     package func reading(at host: HostClocks) -> TimeReading {
         let isKnown = decision != nil && sleptToMs == nil && !hasSlept(suspendedMs: host.suspendedMs)
+        let floorMs = decision != nil && !isKnown ? max(floorMs, latestMs.less(Int64(floorSlackMs))) : floorMs
         return TimeReading(
             hostMs: host.wallMs, timeMs: isKnown ? timeMs(atMs: host.monotonicMs) : nil,
             decidedMs: decision?.timeMs ?? 0, floorMs: floorMs, isFloorAgreed: isFloorAgreed, leads: leads)
@@ -147,6 +152,11 @@ package struct ClusterClock: Sendable {
         samples.append(ClockSample(reading, of: node, sentMs: sentMs, receivedMs: receivedMs))
     }
 
+    /// Takes another node's steps, which precede its reading.
+    package mutating func record(_ others: TimeSteps) {
+        if !Mutation.stepsStayLocal.isOn { steps = max(steps, others) }
+    }
+
     /// Corrects the time by the latest readings. With `isConfirmed`, an operator vouches for the clocks of the hosts that answer.
     package mutating func review(at host: HostClocks, isConfirmed: Bool = false) {
         if hasSlept(suspendedMs: host.suspendedMs) {
@@ -173,9 +183,12 @@ package struct ClusterClock: Sendable {
             passFloors()
             followHosts(sinceMs: previous.monotonicMs, isConfirmed: isConfirmed)
         }
-        if isConfirmed || host.monotonicMs >= doubtEndMs { doubtedMs = 0 }
+        if isConfirmed {
+            let delayMs = Mutation.confirmationEndsAtOnce.isOn ? 0 : Self.confirmationMs
+            steps.settle(byMs: nowMs + delayMs, atMs: nowMs)
+        }
         if mayHavePaused, gather(poll) || isConfirmed { mayHavePaused = false }
-        standing = mayHavePaused ? .awaited : floorMs > nowMs ? .behindOwnFloor : .agreed
+        standing = mayHavePaused || isAheadOfMost ? .awaited : floorMs > nowMs ? .behindOwnFloor : .agreed
     }
 
     private func agrees(_ sample: ClockSample) -> Bool {
@@ -232,11 +245,9 @@ package struct ClusterClock: Sendable {
             // Of clocks that disagree the earlier one wins, because a late time deletes nothing.
             resume(dayMs: reached.nearest(to: host.offsetMs), after: poll)
         }
-        guard let decision else { return }
+        guard decision != nil else { return }
         if floorMs <= nowMs + UInt64(leapMsMin) { latestMs = floorMs }
-        // A node that joins shortly after the cluster's start may lead partitions too.
-        let isRecent = floorMs > 0 && nowMs < decision.timeMs + leapWaitMs
-        doubt(outageMs: isRecent ? decision.timeMs - min(decision.timeMs, floorMs) : 0)
+        if isFloorAgreed { steps.shorten(toBeginAtMs: floorMs + floorSlackMs, atMs: nowMs) }
     }
 
     /// Returns whether the wait for the silent members is over.
@@ -246,8 +257,19 @@ package struct ClusterClock: Sendable {
         return host.monotonicMs >= endMs || poll.samples.count == max(members.count, 1)
     }
 
-    private mutating func doubt(outageMs: UInt64) {
-        (doubtedMs, doubtEndMs) = (doubtedMs + outageMs, host.monotonicMs + leapWaitMs)
+    /// Records that the time has stepped to the present one.
+    private mutating func doubt(sinceMs: UInt64) {
+        let waitMs = Mutation.stepNeverCounts.isOn ? 1_000 * leapWaitMs : leapWaitMs
+        steps.add(fromMs: sinceMs, toMs: nowMs, waitMs: waitMs, errorMs: UInt64(leapMsMin))
+    }
+
+    /// The latest time that a node may have acted on; 0 in a new cluster. A step begins there, so it revives nothing.
+    private func reachedMs(in poll: ClockPoll) -> UInt64 {
+        let reached = poll.samples.map { sample in
+            if let time = sample.time { return UInt64(clamping: Int64(host.monotonicMs) + time.lower) }
+            return sample.reading.floorMs == 0 ? 0 : sample.reading.floorMs + floorSlackMs
+        }
+        return (Mutation.stepBeginsAtEarliestNode.isOn ? reached.min() : reached.max()) ?? 0
     }
 
     /// Counts the time for which the cluster was off. Under a positive lead the hosts may boot ahead each time, so that time counts only
@@ -258,6 +280,7 @@ package struct ClusterClock: Sendable {
         offsetMs = dayMs + min(0, leads.leadMs, earlierMs)
         let floorMs = poll.floorMs(beyond: nowMs + UInt64(leapMsMin), isServing: false)
         decide(dayMs: dayMs, atLeastMs: floorMs ?? 0, trustsOutage: true)
+        if !Mutation.outageCountsAtOnce.isOn { doubt(sinceMs: reachedMs(in: poll)) }
     }
 
     // MARK: Waking
@@ -278,8 +301,8 @@ package struct ClusterClock: Sendable {
         }
         let passedMs = min(toMs, reached.nearest(to: toMs - leads.leadMs) + leads.leadMs)
         guard gather(poll) || isConfirmed || passedMs + leapMsMin >= toMs else { return }
-        doubt(outageMs: UInt64(clamping: passedMs - offsetMs))
         (offsetMs, sleptToMs) = (max(offsetMs, passedMs), nil)
+        if !Mutation.sleepCountsAtOnce.isOn { doubt(sinceMs: reachedMs(in: poll)) }
     }
 
     // MARK: Running
@@ -287,14 +310,20 @@ package struct ClusterClock: Sendable {
     /// Steps forward to the other nodes, or waits for them. Returns whether a majority has this node's time.
     private mutating func closeGapToNodes(under decision: ClockDecision, sinceMs: UInt64) -> Bool {
         let poll = poll
-        aheadOfNodesMs = 0
+        (aheadOfNodesMs, isAheadOfMost) = (0, false)
         guard let nodes = poll.nodesReached(under: decision), let hosts = poll.hostsReached else { return false }
         if Mutation.nodesDriftApart.isOn { return true }
         // One node's monotonic clock suffices as far as most hosts' clocks bear it out: the other nodes were suspended.
         let borneOutMs = hosts.lower + leads.leadMs
         let targetMs = max(nodes.lower, min(borneOutMs, poll.samples.compactMap(\.time?.lower).max() ?? .min))
+        isAheadOfMost = offsetMs - leapMsMin > nodes.upper && !Mutation.nodeAheadServes.isOn
         if targetMs > offsetMs + spreadMsMax {
+            // A node that lags alone has granted nothing at its time.
+            let (fromMs, hasServed) = (nowMs, poll.hasMajority(withinMs: leapMsMin, of: offsetMs))
             offsetMs = targetMs
+            if hasServed && !Mutation.catchUpCountsAtOnce.isOn || Mutation.loneCatchUpIsDoubted.isOn {
+                doubt(sinceMs: fromMs)
+            }
         } else if case let limitMs = max(nodes.upper, borneOutMs), offsetMs - spreadMsMax > limitMs {
             offsetMs = max(limitMs, offsetMs - Int64(host.monotonicMs - sinceMs))
             aheadOfNodesMs = offsetMs - limitMs
@@ -338,6 +367,11 @@ package struct ClusterClock: Sendable {
         let leadMs = Mutation.timeOfDayStaysAhead.isOn ? 0 : Int64(timeMs) - Int64(host.monotonicMs) - dayMs
         var next = leads
         next.set(leadMs: leadMs, atMs: timeMs, waitMs: leapWaitMs, errorMs: leapMsMin)
+        // Every node must have heard of a correction before the probation ends, so its last tenth takes nothing back.
+        if next.leadMs > leads.leadMs, !Mutation.stepNeverTakenBack.isOn {
+            steps.takeBack(
+                UInt64(next.leadMs - leads.leadMs), ofStepsDoubtedAtMs: timeMs + leapWaitMs / 10, atMs: timeMs)
+        }
         if trustsOutage, next.leadMs >= 0, next.unsettledMs(atMs: timeMs) > 0 { next.settle(atMs: timeMs) }
         adopt(ClockDecision(timeMs: timeMs, leads: next))
     }
@@ -366,7 +400,7 @@ package struct ClusterClock: Sendable {
             Statistic.clockLeap.item(pendingLeap?.aheadMs ?? 0),
             Statistic.clockLeapWait.item(pendingLeap?.waitMs ?? 0), Statistic.clockLead.item(max(0, leads.leadMs)),
             Statistic.clockLag.item(max(0, -leads.leadMs)),
-            Statistic.clockOutageDoubted.item(doubtedMs), Statistic.clockUnknown.item(standing == .unavailable ? 1 : 0),
+            Statistic.clockOutageDoubted.item(steps.doubtedMs(atMs: nowMs)), Statistic.clockUnknown.item(standing == .unavailable ? 1 : 0),
             Statistic.clockAheadAlone.item(aloneMs > leapMsMin ? aloneMs : 0),
         ]
     }

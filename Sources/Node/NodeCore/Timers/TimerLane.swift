@@ -43,31 +43,6 @@ struct DueTimer {
 /// The replicas of a timer have an order, and the first one fires it. Another one takes over when its oldest timer does not change, since
 /// the first may have missed the write. Lateness alone is no reason, or all replicas would compete for a backlog.
 struct TimerLane {
-    /// The timers that it fires. While the cluster's time differs from the time of day, delays and dates each need a position.
-    enum Part {
-        case all, dates, delays
-
-        static func parts(underLeadMs leadMs: Int64) -> [Part] { leadMs == 0 ? [.all] : [.dates, .delays] }
-
-        init(of key: Key, _ cell: Cell, underLeadMs leadMs: Int64) {
-            if leadMs == 0 {
-                self = .all
-            } else if case .record(_, _, let waiting)? = DueTimer(key, cell)?.content,
-                waiting.isDelay(underLeadMs: leadMs)
-            {
-                self = TimerMutation.delayFollowsDate.isOn ? .dates : .delays
-            } else {
-                self = .dates
-            }
-        }
-
-        /// What the mover calls this part of the lane with a prefix.
-        func name(in prefix: Key) -> Key { self == .delays ? Key(prefix.bytes + [UInt8(ascii: "+")]) : prefix }
-
-        /// The time that its timers wait for.
-        func nowMs(_ context: NodeContext) -> UInt64 { self == .delays ? context.wallMs : context.timeOfDayMs }
-    }
-
     private struct Entry {
         let key: Key
         let accepted: AcceptedCell
@@ -90,7 +65,7 @@ struct TimerLane {
     }
 
     let prefix: Key
-    private let part: Part
+    private let part: TimerPart
     /// No key up to this one needs firing, so each tombstone is read once.
     private var position: [UInt8]
     /// No timer is due before this time; nil if the lane has none.
@@ -113,7 +88,7 @@ struct TimerLane {
     /// Why the last round failed.
     private(set) var failure: ErrorMessage?
 
-    init(_ prefix: Key, _ part: Part) { (self.prefix, self.part, position) = (prefix, part, prefix.bytes + [.max]) }
+    init(_ prefix: Key, _ part: TimerPart) { (self.prefix, self.part, position) = (prefix, part, prefix.bytes + [.max]) }
 
     var isEmpty: Bool { dueMs == nil }
 
@@ -152,17 +127,18 @@ struct TimerLane {
         let limits = context.limits.timers
         var (entries, unreadable) = ([Entry](), [Key]())
         var laterMs: UInt64?
+        let (division, horizonMs) = (TimerDivision(context), horizonMs(context))
         pageKeys = 0
         for item in page.items {
             guard let accepted = item.state.accepted else { continue }
             let timeMs = Self.dueMs(of: item.key, accepted.cell)
-            guard timeMs <= horizonMs(context) else {
+            guard timeMs <= horizonMs else {
                 laterMs = timeMs
                 break
             }
             pageKeys += 2
             if accepted.cell.content != .tombstone,
-                Part(of: item.key, accepted.cell, underLeadMs: context.time.settledLeadMs) == part,
+                TimerPart(of: item.key, accepted.cell, among: division) == part,
                 let rank = rank(for: item.key, context)
             {
                 if entries.isEmpty, DueTimer(item.key, accepted.cell) == nil {

@@ -11,8 +11,7 @@ struct TimerMover {
     private static let warningMs: UInt64 = 10_000
 
     private var lanes: [Key: TimerLane] = [:]
-    /// The sign of the lead for which the lanes are divided into parts.
-    private var leadSign: Int64 = 0
+    private var division = TimerDivision()
     private var rounds: [Key: TimerRound] = [:]
     /// Lanes that wait for their read. Each gets one page before any gets another.
     private var ready: Deque<Key> = []
@@ -43,7 +42,7 @@ struct TimerMover {
         for prefix in exchange(&passed, with: []).sorted() { open(prefix, context) }
     }
 
-    mutating func record(stored key: Key, in part: TimerLane.Part, _ context: NodeContext) {
+    mutating func record(stored key: Key, in part: TimerPart, _ context: NodeContext) {
         divideLanes(context)
         let prefix = Key(TimerKey.lane(of: key))
         let name = part.name(in: prefix)
@@ -105,14 +104,14 @@ struct TimerMover {
 
     /// Reads every lane again once its timers belong to other parts.
     private mutating func divideLanes(_ context: NodeContext) {
-        guard leadSign != context.time.settledLeadMs.signum() else { return }
-        leadSign = context.time.settledLeadMs.signum()
+        let present = TimerDivision(context)
+        guard exchange(&division, with: present) != present else { return }
         for prefix in Set(exchange(&lanes, with: [:]).values.map(\.prefix)) { open(prefix, context) }
     }
 
     private mutating func open(_ prefix: Key, _ context: NodeContext) {
-        for part in TimerLane.Part.parts(underLeadMs: context.time.settledLeadMs)
-        where part != .delays || prefix.bytes.starts(with: TimerKey.recordPrefix) {
+        for part in TimerDivision(context).parts
+        where !part.isDelay || prefix.bytes.starts(with: TimerKey.recordPrefix) {
             record(stored: prefix, in: part, context)
         }
     }

@@ -4,12 +4,14 @@ import Wire
 /// A key as a hold or a quorum read found it.
 struct FoundCell {
     var cell = Cell.neverWritten
+    /// When the cell expires, after the steps of the time.
+    var endMs: UInt64?
     /// Of a hold, this becomes the version of the key's next cell.
     var ballot = Ballot.zero
     /// The time by which expiry is judged, in milliseconds since 1970.
     var stampMs: UInt64 = 0
 
-    var value: [UInt8]? { cell.value(atMs: stampMs) }
+    var value: [UInt8]? { endMs ?? .max > stampMs ? cell.value(atMs: 0) : nil }
 
     private var lockToken: Ballot? { value.flatMap { try? Lease($0) }?.token }
 
@@ -34,8 +36,9 @@ struct FoundCell {
 }
 
 extension FoundCell {
-    init(_ accepted: AcceptedCell?, stampMs: UInt64) {
-        self.init(cell: accepted?.cell ?? .neverWritten, ballot: accepted?.ballot ?? .zero, stampMs: stampMs)
+    init(_ accepted: AcceptedCell?, stampMs: UInt64, _ steps: TimeSteps) {
+        let cell = accepted?.cell ?? .neverWritten
+        self.init(cell: cell, endMs: steps.endMs(of: cell), ballot: accepted?.ballot ?? .zero, stampMs: stampMs)
     }
 }
 

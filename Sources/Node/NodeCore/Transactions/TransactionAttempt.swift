@@ -72,11 +72,11 @@ struct TransactionAttempt {
     {
         switch (step, result, result.response) {
         case (.hold(_, let key, _), _, .held(let answer)?):
-            return collect(FoundCell(answer.accepted, stampMs: answer.stampMs), of: key, &context)
+            return collect(FoundCell(answer.accepted, stampMs: answer.stampMs, context.steps), of: key, &context)
         case (.read(_, let key), .read(let accepted), _):
-            return collect(FoundCell(accepted, stampMs: stampMs), of: key, &context)
+            return collect(FoundCell(accepted, stampMs: stampMs, context.steps), of: key, &context)
         case (.validation(_, let key), .read(let accepted), _):
-            let second = FoundCell(accepted, stampMs: stampMs)
+            let second = FoundCell(accepted, stampMs: stampMs, context.steps)
             guard let first = found[key], second.confirms(first, intent: intent(on: key), isLock: keys[key] == .lock)
             else {
                 return .failed(

@@ -180,7 +180,7 @@ struct TransactionCoordinator {
         outcome result: OperationResult, atMs stampMs: UInt64, for request: Request, _ context: inout NodeContext
     ) {
         if let digest = request.body.idempotency?.digest, case .read(let found?) = result,
-            let stored = found.cell.value(atMs: stampMs)
+            let stored = context.steps.value(of: found.cell, atMs: stampMs)
         {
             let isPending = found.cell.intent != nil && !request.body.batches.isEmpty
             request.replay = StoredOutcome.replay(stored, digest: digest, isPending: isPending)

@@ -69,7 +69,7 @@ struct TransactionEvaluation {
                 return refuse(.belowMinimum, at: index)
             }
             (content, number) = (.value(Array(String(sum).utf8)), UInt64(bitPattern: sum))
-            if held.value != nil { expiryMs = held.cell.expiryMs }
+            if held.value != nil { expiryMs = held.endMs }
         }
         let version = plan(write.key, content, expiryMs: expiryMs)
         response.writes.append(Transacted.Write(version: version, expiryMs: expiryMs, number: number))

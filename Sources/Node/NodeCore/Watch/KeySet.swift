@@ -100,7 +100,8 @@ final class KeySet {
         guard reads.isReading(key) else { return }
         if case .read(let accepted) = result {
             reads.finish(key)
-            if let cell = accepted?.cell.judged(atMs: context.stamp().milliseconds) { record(cell, of: key, context) }
+            let nowMs = context.stamp().milliseconds
+            if let cell = accepted?.cell.judged(atMs: nowMs, context.steps) { record(cell, of: key, context) }
         } else {
             reads.retry(key, atMs: context.nowMs + context.limits.watches.watchRecheckMs)
         }
@@ -111,7 +112,7 @@ final class KeySet {
         guard let member = members[key] else { return }
         let state = KeyState(cell)
         lastValueBytes = cell.contentBytes
-        expiries.set(key, dueMs: state.isGone ? nil : cell.expiryMs)
+        expiries.set(key, dueMs: state.isGone ? nil : context.steps.endMs(of: cell))
         guard member.reported.map({ $0 < state }) ?? true else { return }
         guard hasRoom(context) else { return reads.enqueue(key) }
         members[key]?.reported = state

@@ -111,7 +111,7 @@ struct WatchHub {
         switch (page, result) {
         case (.snapshot(_, let page), _): finish(page, of: watch, result, &context)
         case (.sweep(_, let page), .scanned(let answer)):
-            for key in watch.expiries.finish(page, with: answer, nowMs: context.wallMs) { watch.reads.enqueue(key) }
+            for key in watch.expiries.finish(page, with: answer, context.steps, nowMs: context.wallMs) { watch.reads.enqueue(key) }
         case (.sweep(_, let page), _):
             watch.expiries.retry(page, atMs: context.stamp().milliseconds + limits.watchRecheckMs)
         }
@@ -126,7 +126,7 @@ struct WatchHub {
         switch result {
         case .scanned(let answer):
             for item in answer.items where watch.since != nil {
-                watch.expiries.add(item.key, item.cell)
+                watch.expiries.add(item.key, item.cell, context.steps)
                 // An older state, whether kept or still being read, must not be reported after the scan.
                 if watch.holds(item.key) || watch.reads.isReading(item.key) {
                     publish(item.key, item.cell, to: watch, &context)
@@ -234,8 +234,8 @@ struct WatchHub {
         guard let watch = watches[prefix], watch.reads.isReading(key) else { return }
         if case .read(let accepted) = result {
             watch.reads.finish(key)
-            if let cell = accepted?.cell.judged(atMs: context.stamp().milliseconds), watch.since != nil {
-                watch.expiries.replace(key, with: cell)
+            if let cell = accepted?.cell.judged(atMs: context.stamp().milliseconds, context.steps), watch.since != nil {
+                watch.expiries.replace(key, with: cell, context.steps)
                 publish(key, cell, to: watch, &context)
             }
         } else {

@@ -40,14 +40,14 @@ struct WatchedExpiries {
     }
 
     /// Records the result of a read. The reads of a key follow each other, so it replaces the earlier ones.
-    mutating func replace(_ key: Key, with cell: Cell) {
+    mutating func replace(_ key: Key, with cell: Cell, _ steps: TimeSteps) {
         keys.set(key, dueMs: nil)
-        add(key, cell)
+        add(key, cell, steps)
     }
 
     /// Records an item of a scan. It may be older than the last read, so it postpones nothing.
-    mutating func add(_ key: Key, _ cell: Cell) {
-        guard let expiryMs = cell.expiryMs, case .value = cell.content else { return }
+    mutating func add(_ key: Key, _ cell: Cell, _ steps: TimeSteps) {
+        guard let expiryMs = steps.endMs(of: cell), case .value = cell.content else { return }
         keys.schedule(key, byMs: expiryMs)
         if keys.count > keysMax { horizonMs = min(horizonMs, keys.removeLatest()) }
     }
@@ -64,16 +64,16 @@ struct WatchedExpiries {
     }
 
     /// Returns the keys of the page that have expired since the horizon.
-    mutating func finish(_ page: Page, with answer: ScanAnswer, nowMs: UInt64) -> [Key] {
+    mutating func finish(_ page: Page, with answer: ScanAnswer, _ steps: TimeSteps, nowMs: UInt64) -> [Key] {
         guard let running = sweep, running.start == page.sweep else { return [] }
-        for item in answer.items { add(item.key, item.cell) }
+        for item in answer.items { add(item.key, item.cell, steps) }
         sweep?.after = answer.resumeAfter
         if answer.resumeAfter == nil {
             sweep = nil
             // Sweeps take half of the time at most. The cap is for a sweep that an outage has prolonged.
             pausedUntilMs = nowMs + min(nowMs - min(nowMs, running.start.milliseconds), 10_000)
         }
-        return answer.items.filter { $0.cell.content == .tombstone && ($0.cell.expiryMs ?? 0) >= running.fromMs }
+        return answer.items.filter { $0.cell.content == .tombstone && (steps.endMs(of: $0.cell) ?? 0) >= running.fromMs }
             .map(\.key)
     }
 

@@ -145,10 +145,12 @@ struct SalvageRun {
     {
         var parts = KeyParts(writer: writer, progress: progress)
         var count = 0
+        // The fact of 0.8.0 has no step that was taken back, and only those matter here.
+        let steps = survivors.map { StoredSteps.decode($0.store.fact(.timeSteps), floorMs: 0, waitMs: 0) }.max()
         let documents = [Key.accounts.bytes, CertificateList.revokedKey.bytes]
         for prefix in documents + KeyParts.systemPrefixes + [[]] {
             try keys.forEach(prefix: prefix) { [onProgress] key, stored in
-                var cell = stored
+                var cell = steps?.postponed(stored) ?? stored
                 cell.expiryMs = cell.expiryMs?.less(leadMs)
                 guard !documents.contains(prefix) || key.bytes == prefix, cell.value(atMs: nowMs) != nil,
                     let value = VersionedValue(cell)

@@ -54,7 +54,7 @@ struct CutSource: BackupSource {
 
     func forEachValue(prefix: [UInt8], _ body: (Key, VersionedValue) throws -> Void) async throws {
         try await forEachCell(prefix: prefix) { key, cell in
-            var cell = plans.finished(cell, of: key)
+            var cell = session.client.timeSteps.postponed(plans.finished(cell, of: key))
             guard cell.value(atMs: cut.timeMs) != nil else { return }
             cell.expiryMs = cell.expiryMs.map(session.client.timeOfDayMs(ofClusterMs:))
             if let value = VersionedValue(cell) { try body(key, value) }

@@ -20,7 +20,8 @@ struct ClockCommand: AsyncParsableCommand {
             commandName: "confirm",
             abstract: "Trust the clocks of most hosts now, without waiting for node.clock-leap-wait.",
             discussion: """
-                Check 'date' on the hosts first. Schedules and records whose date has come then fire, and that cannot be undone. \
+                Check 'date' on the hosts first. Schedules and records whose date has come then fire, the keys and locks that an \
+                outage has made overdue end, and that cannot be undone. \
                 A node that has reached too few others takes its host's time. Prints each node's time of day afterwards.
                 """)
 
@@ -35,6 +36,9 @@ struct ClockCommand: AsyncParsableCommand {
                 guard !readings.isEmpty else {
                     throw ClientError.unreachable("no node has responded")
                 }
+                // The nodes count a confirmed outage only once all of them can have heard of it.
+                let settlesMs = client.timeSteps.steps.last?.settlesMs ?? 0
+                _ = await client.waitUntil(after: settlesMs, waitMsMax: 5_000)
                 return (client.cluster?.ringMembers ?? []).sorted { $0.name < $1.name }.map { member in
                     let timeMs = readings[member.id].flatMap { reading in reading.timeMs?.less(reading.leads.leadMs) }
                     return PrintedNode(name: member.name, timeOfDay: timeMs.map { Timestamp.rfc3339(milliseconds: $0) })

@@ -23,7 +23,7 @@ extension StormoClient {
         let driftMaxMs = nodeTiming.clockDriftMaxMs
         guard
             let write = LostWrite(
-                message, sentAt: window.start, begunBy: begunBy, driftMaxMs: driftMaxMs, leadMs: engine.clock.leadMs)
+                message, sentAt: window.start, begunBy: begunBy, driftMaxMs: driftMaxMs, scale: engine.clock.expiryScale)
         else {
             throw .refused(.invalid, "a write with a condition cannot be retried by its write id")
         }
@@ -104,9 +104,8 @@ extension StormoClient {
 
     /// Whether a value was written with this time to live, as far as the clocks can tell.
     package func hasLifetime(_ stored: VersionedValue, ofMs ttlMs: UInt64?) -> Bool {
-        guard let ttlMs, let expiryMs = stored.expiryMs else { return ttlMs == nil && stored.expiryMs == nil }
-        let dueMs = stored.version.time.milliseconds.less(leads.leadMs) + ttlMs
-        return dueMs.distance(to: expiryMs).magnitude <= nodeTiming.clockDriftMaxMs
+        (router.engine.clock.expiryScale ?? ExpiryScale()).isLifetime(
+            ttlMs, of: stored.version, endingAtMs: stored.expiryMs, driftMaxMs: nodeTiming.clockDriftMaxMs)
     }
 
     /// Waits until this client's stamps are later than a millisecond. Returns false if that would take longer than `waitMsMax`.

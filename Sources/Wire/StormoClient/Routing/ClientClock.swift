@@ -41,10 +41,19 @@ final class ClientClock: Sendable {
 
     private let state: Mutex<State>
     private let history = Mutex(LeadHistory())
-    /// That of `history`, for the path of every response.
+    private let knownSteps = Mutex(TimeSteps())
+    /// Those of `history` and `knownSteps`, for the path of every response.
     private let lead = Atomic<Int64>(0)
+    private let hasSteps = Atomic(false)
 
     var leads: LeadHistory { history.withLock { $0 } }
+
+    var steps: TimeSteps { knownSteps.withLock { $0 } }
+
+    /// Nil if expiries are times of day as they are stored.
+    var expiryScale: ExpiryScale? {
+        leadMs == 0 && !hasSteps.load(ordering: .relaxed) ? nil : ExpiryScale(leadMs: leadMs, steps: steps)
+    }
 
     /// How far the cluster's time is ahead of the time of day, in milliseconds.
     var leadMs: Int64 { lead.load(ordering: .relaxed) }
@@ -78,6 +87,11 @@ final class ClientClock: Sendable {
             let isAccepted = state.clock.merge(time, physicalMs: physicalMs)
             return isAccepted ? nil : time.milliseconds - physicalMs
         }
+    }
+
+    func record(_ steps: TimeSteps) {
+        knownSteps.withLock { $0 = max($0, steps) }
+        hasSteps.store(true, ordering: .relaxed)
     }
 
     /// Moves the time by as little as a reading demands, so that a slow round trip adds no error.

@@ -14,7 +14,7 @@ final class LostWriteSearch: @unchecked Sendable {
             guard engine.configuration.findsLostWrites else { return nil }
             let (message, sentAt, node) = (operation.message, operation.sentAt, operation.coordinator)
             let driftMaxMs = engine.timing.clockDriftMaxMs
-            if let write = LostWrite(message, sentAt: sentAt, driftMaxMs: driftMaxMs, leadMs: engine.clock.leadMs) {
+            if let write = LostWrite(message, sentAt: sentAt, driftMaxMs: driftMaxMs, scale: engine.clock.expiryScale) {
                 self = .overwrite(write)
             } else if operation.isBounded,
                 let change = LostChange(message, to: node, sentAt: sentAt)

@@ -294,8 +294,7 @@ final class RouterEngine: @unchecked Sendable {
             counters.count(.forwarded)
             links.first { $0.address == target.address }?.reportForwarding(to: target.name)
         }
-        let leadMs = clock.leadMs
-        operation.complete(.success(leadMs == 0 ? frame.message : frame.message.withExpiries(earlierByMs: leadMs)))
+        operation.complete(.success(clock.expiryScale.map(frame.message.withExpiries) ?? frame.message))
     }
 
     private func complained(_ error: ErrorMessage, _ link: NodeLink) {

@@ -12,6 +12,9 @@ extension StormoClient {
     /// How the cluster's time has related to the time of day.
     package var leads: LeadHistory { router.engine.clock.leads }
 
+    /// The spans that the cluster's time has skipped.
+    package var timeSteps: TimeSteps { router.engine.clock.steps }
+
     /// Converts a time of the cluster, such as that of a version.
     package func timeOfDayMs(ofClusterMs timeMs: UInt64) -> UInt64 { leads.timeOfDayMs(ofClusterMs: timeMs) }
 
@@ -42,6 +45,10 @@ struct ClockProbe {
 
     /// Returns false if the frame is not the response.
     mutating func receive(_ frame: Frame, correcting clock: ClientClock) -> Bool {
+        if case .timeSteps(let steps) = frame.message {
+            clock.record(steps)
+            return true
+        }
         guard frame.header.requestID == Self.requestID, case .timeReading(let reading) = frame.message,
             let sentMs = sentMs.take()
         else { return false }
@@ -53,11 +60,11 @@ struct ClockProbe {
 
 extension Message {
     /// Turns the expiries in a response from the cluster's time into times of day.
-    func withExpiries(earlierByMs leadMs: Int64) -> Message {
-        func shifted(_ ms: UInt64?) -> UInt64? { ms?.less(leadMs) }
+    func withExpiries(on scale: ExpiryScale) -> Message {
+        func shifted(_ ms: UInt64?, _ version: Ballot?) -> UInt64? { ms.map { scale.timeOfDayMs(of: $0, setBy: version) } }
         func shifted(_ cell: Cell) -> Cell {
             var cell = cell
-            cell.expiryMs = shifted(cell.expiryMs)
+            cell.expiryMs = shifted(cell.expiryMs, cell.version)
             return cell
         }
         func shifted(_ item: ScanItem) -> ScanItem { ScanItem(key: item.key, cell: shifted(item.cell)) }
@@ -66,7 +73,7 @@ extension Message {
             body.cell = body.cell.map(shifted)
             return .readAnswer(body)
         case .writeAnswer(var body):
-            (body.expiryMs, body.current) = (shifted(body.expiryMs), body.current.map(shifted))
+            (body.expiryMs, body.current) = (shifted(body.expiryMs, body.version), body.current.map(shifted))
             return .writeAnswer(body)
         case .scanAnswer(var body):
             body.items = body.items.map(shifted)
@@ -76,7 +83,7 @@ extension Message {
             return .watchAnswer(body)
         case .transacted(var body):
             for index in body.reads.indices { body.reads[index].cell = body.reads[index].cell.map(shifted) }
-            for index in body.writes.indices { body.writes[index].expiryMs = shifted(body.writes[index].expiryMs) }
+            for (index, write) in body.writes.enumerated() { body.writes[index].expiryMs = shifted(write.expiryMs, write.version) }
             return .transacted(body)
         default: return self
         }

@@ -50,12 +50,14 @@ extension StormoClient {
         let page = try await scan(
             prefix: lane, after: Array((lane + start).prefix(WireLimits.keyBytesMax)), limit: limit)
         var found: [(scheduled: ScheduledRecord, pointer: Key?, keyMs: UInt64)] = []
-        let leadMs = leads.leadMs
+        let (leadMs, steps) = (leads.leadMs, timeSteps)
         for item in page.items {
             guard case .record(_, let keyMs, let id)? = TimerKey(item.key) else { continue }
             let waiting = try Self.coding { () throws(WireError) in try WaitingRecord(item.cell.value(atMs: 0) ?? []) }
             let pointer = waiting.hasPointer ? TimerID(topic: topic, id).pointer : nil
-            let dueMs = keyMs.less(waiting.isDelay(underLeadMs: leadMs) ? leadMs : 0)
+            let dueMs =
+                waiting.isDelay(underLeadMs: leadMs)
+                ? steps.endMs(of: keyMs, setAtMs: item.cell.version.time.milliseconds).less(leadMs) : keyMs
             found.append((ScheduledRecord(id: id, dueMs: dueMs, record: waiting.record), pointer, keyMs))
         }
         let pointers = try await values(ofSystemKeys: found.compactMap(\.pointer))

@@ -141,6 +141,7 @@ package enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
     // Time and dates.
     case timeRequest = 126
     case timeReading = 127
+    case timeSteps = 93
 
     // Observation.
     case ping = 128
@@ -176,7 +177,7 @@ package enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
         case .hello, .challenge, .proof, .welcome, .error, .scanPin, .watchRequest, .hold, .electPrimary,
             .subscribe, .deleteIncarnation, .linkReport, .changeRing, .forgetMember, .distantNodes,
             .rangeRequest, .treeRequest, .marks, .topicCopiesRequest, .queueCopiesRequest, .timeReading,
-            .tapRequest:
+            .timeSteps, .tapRequest:
             4_096
         case .gossip:
             1_048_576

@@ -20,16 +20,16 @@ package struct LostWrite: Sendable {
     private let sentAt: HybridTime
     private let begunBy: HybridTime
     private let driftMaxMs: UInt64
-    private let leadMs: Int64
+    private let scale: ExpiryScale
 
     /// Nil for anything but a plain overwrite by a majority, the usual way to write.
     /// - Parameters:
     ///   - sentAt: the client's time right before it was sent.
     ///   - begunBy: a time at which its caller had asked for it, if `sentAt` is only a lower bound.
     ///   - driftMaxMs: how far any two clocks may be apart, in milliseconds.
-    ///   - leadMs: how far versions are ahead of the time of day, which expiries are given in.
+    ///   - scale: how the expiries of the cells were converted.
     package init?(
-        _ message: Message, sentAt: HybridTime, begunBy: HybridTime? = nil, driftMaxMs: UInt64, leadMs: Int64 = 0
+        _ message: Message, sentAt: HybridTime, begunBy: HybridTime? = nil, driftMaxMs: UInt64, scale: ExpiryScale? = nil
     ) {
         guard let request = Self.overwrite(in: message) else { return nil }
         key = request.key
@@ -37,7 +37,7 @@ package struct LostWrite: Sendable {
         self.sentAt = sentAt
         self.begunBy = RetryMutation.earlierOverwriteCountsAsLater.isOn ? sentAt : begunBy ?? sentAt
         self.driftMaxMs = driftMaxMs
-        self.leadMs = leadMs
+        self.scale = scale ?? ExpiryScale()
     }
 
     /// The request in a message, if it is a plain overwrite by a majority.
@@ -93,11 +93,8 @@ package struct LostWrite: Sendable {
     private func isOurs(_ cell: Cell) -> Bool {
         switch (change, cell.content) {
         case (.put(let value, let ttlMs, _), .value(let found)):
-            guard value == found else { return false }
-            guard let ttlMs, let expiryMs = cell.expiryMs else { return ttlMs == nil && cell.expiryMs == nil }
-            // The time to live is counted from when a node took the write, which is its version's time or a little later.
-            let dueMs = cell.version.time.milliseconds.less(leadMs) + ttlMs
-            return expiryMs >= dueMs - min(dueMs, driftMaxMs) && expiryMs <= dueMs + driftMaxMs
+            return value == found
+                && scale.isLifetime(ttlMs, of: cell.version, endingAtMs: cell.expiryMs, driftMaxMs: driftMaxMs)
         case (.delete, .tombstone): return true
         default: return false
         }

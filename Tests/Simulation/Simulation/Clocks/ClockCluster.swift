@@ -18,7 +18,9 @@ final class ClockCluster {
         /// A floor that an earlier release has left.
         var oldFloorMs: UInt64?
         var leads = LeadHistory()
-        var doubtedMs: UInt64 = 0
+        var steps = TimeSteps()
+        /// A paused virtual machine notices nothing, and its monotonic clock stands still.
+        var isPaused = false
     }
 
     static let stepMs: UInt64 = 100
@@ -26,6 +28,9 @@ final class ClockCluster {
     var hosts: [Host]
     /// The true time of day.
     var trueMs: UInt64 = VirtualCluster.wallOffsetMs
+    var leases: ClockLeases
+    /// False where the cluster's time has to catch up, so that only the leases show whether something ends early.
+    var isTimeSteady = true
     private(set) var limits = CoreLimits()
     private(set) var failures: [Failure] = []
     /// The least by which the cluster's time has been ahead of the true one. What was written then ends early by any rise.
@@ -37,6 +42,7 @@ final class ClockCluster {
     init(count: Int, seed: UInt64) {
         hosts = (1...count).map { Host(monotonicMs: UInt64($0) * 1_000_000) }
         network = Dice(seed: seed, 1)
+        leases = ClockLeases(seed: seed)
         limits.clockLeapWaitMs = 30_000
         // A few nodes then take turns at polling, as many do by default.
         var dice = Dice(seed: seed, 2)
@@ -45,11 +51,12 @@ final class ClockCluster {
 
     /// Starts nodes, or kills and starts them.
     func start(_ indexes: some Sequence<Int>) {
+        leases.recordStart()
         for index in indexes {
             let host = hosts[index]
             var clock = ClusterClock(
                 of: id(index), limits: limits, floorMs: host.oldFloorMs ?? host.floorMs,
-                isFloorAgreed: host.oldFloorMs == nil, leads: host.leads, doubtedMs: host.doubtedMs,
+                isFloorAgreed: host.oldFloorMs == nil, leads: host.leads, steps: host.steps,
                 at: clocks(of: index))
             clock.set(members: hosts.indices.map(id), nowMs: host.monotonicMs)
             (hosts[index].clock, hosts[index].nextPollMs) = (clock, 0)
@@ -73,7 +80,7 @@ final class ClockCluster {
     /// Gives up what has been written so far: hosts that all boot ahead look like an outage.
     func forgetDurations() { leastAheadMs = nil }
 
-    func appendRecord() { record = time(of: 0).map { ($0.wallMs, trueMs) } }
+    func appendRecord() { record = time(of: hosts.count - 1).map { ($0.wallMs, trueMs) } }
 
     /// Requires that retention counts the record's whole age on every node.
     func requireAgedRecord() {
@@ -83,8 +90,12 @@ final class ClockCluster {
 
     /// Whether a retention of the record's true age plus a margin would delete it.
     private func isRecordOlder(byMs marginMs: Int64, on index: Int) -> Bool? {
-        guard let record, let ages = hosts[index].clock?.recordAges, let time = time(of: index) else { return nil }
+        guard let record, let ages = hosts[index].clock?.history, let time = time(of: index) else { return nil }
         return record.appendedMs < ages.cutoffMs(ageMs: (trueMs - record.trueMs).less(-marginMs), atMs: time.wallMs)
+    }
+
+    func requireOverdueLeasesEnded() {
+        require(!leases.hasOverdue(beforeMs: trueMs - 20_000), "overdue", "a lease outlasts an outage")
     }
 
     func requireServing(_ check: String) {
@@ -96,7 +107,7 @@ final class ClockCluster {
     func run(forMs: UInt64, _ check: String = "", aheadMs: ClosedRange<Int64> = .min ... .max, earlyMs: Int64 = .max) {
         for _ in 0..<forMs / Self.stepMs {
             trueMs += Self.stepMs
-            for index in hosts.indices { hosts[index].monotonicMs += Self.stepMs + hosts[index].gainMs }
+            for index in hosts.indices where !hosts[index].isPaused { hosts[index].monotonicMs += Self.stepMs + hosts[index].gainMs }
             for index in hosts.indices {
                 guard let time = step(index), time.standing.isKnown else { continue }
                 let errorMs = Int64(time.wallMs) - Int64(trueMs)
@@ -105,12 +116,17 @@ final class ClockCluster {
                     errorMs - time.settledLeadMs <= earlyMs, check,
                     "dates come \(errorMs - time.settledLeadMs) ms early on n\(index + 1)")
                 guard time.standing == .agreed else { continue }
-                hosts[index].doubtedMs = hosts[index].clock?.recordAges.doubtedMs ?? 0
+                hosts[index].steps = hosts[index].clock?.steps ?? TimeSteps()
+                if hasMajority(atMs: time.wallMs),
+                    let failure = leases.serve(atMs: time.wallMs, steps: hosts[index].steps, trueMs: trueMs)
+                {
+                    require(false, failure.check, "n\(index + 1): \(failure.detail)")
+                }
                 require(
                     isRecordOlder(byMs: 1_000, on: index) != true, "retention", "n\(index + 1) ages a record too fast")
                 hosts[index].leads = hosts[index].clock?.leads ?? LeadHistory()
                 require(
-                    errorMs - (leastAheadMs ?? errorMs) <= 1_000, "duration",
+                    errorMs - (leastAheadMs ?? errorMs) <= 1_000 || !isTimeSteady, "duration",
                     "n\(index + 1) has skipped ahead to \(errorMs) ms")
                 leastAheadMs = min(leastAheadMs ?? errorMs, errorMs)
                 require(time.wallMs >= hosts[index].floorMs, "order", "the time of n\(index + 1) has gone back")
@@ -137,14 +153,23 @@ final class ClockCluster {
         if !condition, failures.isEmpty { failures.append(Failure(check: check, detail: detail())) }
     }
 
+    /// Whether enough nodes would take the frames of a coordinator with this time.
+    private func hasMajority(atMs timeMs: UInt64) -> Bool {
+        let near = hosts.indices.filter { !hosts[$0].isPaused }.compactMap(time).count {
+            $0.standing == .agreed && $0.wallMs.distance(to: timeMs).magnitude <= limits.clockDriftMaxMs
+        }
+        return 2 * near > hosts.count
+    }
+
     private func step(_ index: Int) -> NodeTime? {
-        guard var clock = hosts[index].clock else { return nil }
+        guard var clock = hosts[index].clock, !hosts[index].isPaused else { return nil }
         let nowMs = hosts[index].monotonicMs
         if nowMs >= hosts[index].nextPollMs {
             hosts[index].nextPollMs = nowMs + clock.pollIntervalMs(among: hosts.count - 1)
             for other in clock.choosePeersToPoll(among: hosts.indices.filter { $0 != index }.map(id)).map(\.index) {
-                guard let reading = hosts[other].clock?.reading(at: clocks(of: other)) else { continue }
-                clock.record(reading, of: id(other), sentMs: nowMs - delayMs(), receivedMs: nowMs + delayMs())
+                guard let peer = hosts[other].clock, !hosts[other].isPaused else { continue }
+                clock.record(peer.steps)
+                clock.record(peer.reading(at: clocks(of: other)), of: id(other), sentMs: nowMs - delayMs(), receivedMs: nowMs + delayMs())
             }
         }
         if clock.needsReview(at: clocks(of: index)) { hosts[index].nextPollMs = 0 }

@@ -25,7 +25,7 @@ final class ClockRun {
     func run() -> RunResult {
         let stories = [
             setMinorityWrong, startMinorityAhead, leapBriefly, leapForGood, setClocksBack, sleepForAYear, stepSlightly,
-            doubtOutage, returnWithLaterFloor,
+            doubtOutage, returnWithLaterFloor, correctPausedHosts, pauseOneHost,
         ]
         cluster.start(all)
         cluster.run(forMs: 3_000, "start", aheadMs: Self.right)
@@ -124,14 +124,17 @@ final class ClockRun {
     /// The hosts boot ahead, under this release or an earlier one, and are set right.
     private func setClocksBack() {
         let aheadMs = 20 * leapMs()
+        let runsMs: UInt64 = dice.chance(0.3) ? 65_000 : 3_000
+        if runsMs > waitMs { cluster.leases.forget() }
         if dice.chance(0.5) {
             for index in most { cluster.hosts[index].oldFloorMs = cluster.trueMs + UInt64(aheadMs) }
+            cluster.leases.forget()
         } else {
             cluster.setClocks(of: most, aheadByMs: aheadMs)
         }
         cluster.forgetDurations()
         cluster.start(all)
-        cluster.run(forMs: dice.chance(0.3) ? 65_000 : 3_000)
+        cluster.run(forMs: runsMs)
         cluster.setClocks(of: all, aheadByMs: 0)
         cluster.run(forMs: 5_000)
         for _ in 0..<4 {
@@ -170,6 +173,8 @@ final class ClockRun {
     /// The hosts boot or wake, once or twice, with clocks that show an outage. It was real, or they take it back.
     private func doubtOutage() {
         let (lengthMs, isReal, isAsleep) = (20 * leapMs(), dice.chance(0.3), dice.chance(0.3))
+        if dice.chance(0.5) { cluster.stop(isAsleep ? 0..<0 : minority) }
+        cluster.run(forMs: dice.pick(0...20_000))
         cluster.appendRecord()
         if isReal { cluster.trueMs += UInt64(lengthMs) } else { cluster.setClocks(of: all, aheadByMs: lengthMs) }
         if !isReal { cluster.forgetDurations() }
@@ -182,8 +187,44 @@ final class ClockRun {
         if dice.chance(0.5) { cluster.start(all) }
         cluster.run(forMs: dice.pick(3_000...10_000))
         cluster.setClocks(of: all, aheadByMs: 0)
-        cluster.run(forMs: waitMs + 5_000)
+        if dice.chance(0.5) {
+            cluster.run(forMs: 5_000)
+            confirm()
+            cluster.run(forMs: 5_000)
+        } else {
+            cluster.run(forMs: waitMs + 5_000)
+        }
         cluster.requireAgedRecord()
+        cluster.requireOverdueLeasesEnded()
+    }
+
+    /// Most hosts are paused while the others run on. They resume with their old clocks, and serve until those are corrected.
+    private func correctPausedHosts() {
+        guard !minority.isEmpty else { return }
+        let (paused, lengthMs) = (minority.upperBound..<all.upperBound, 20 * leapMs())
+        // A lease that is longer than the probation ends with it.
+        cluster.leases.ttlsMs.removeAll { $0 > waitMs }
+        cluster.isTimeSteady = false
+        cluster.trueMs += UInt64(lengthMs)
+        for index in minority { cluster.hosts[index].monotonicMs += UInt64(lengthMs) }
+        cluster.setClocks(of: paused, aheadByMs: -lengthMs)
+        cluster.run(forMs: dice.pick(6_000...15_000))
+        cluster.setClocks(of: all, aheadByMs: 0)
+        cluster.run(forMs: waitMs + 8_000)
+        cluster.requireTimeOfDay(aheadByMs: 0, "long sleep")
+        cluster.requireOverdueLeasesEnded()
+    }
+
+    /// One host is paused while the others serve, so its time has granted nothing. It may find some of them down.
+    private func pauseOneHost() {
+        guard !minority.isEmpty else { return }
+        cluster.hosts[0].isPaused = true
+        cluster.run(forMs: dice.pick(5_000...20_000))
+        if dice.chance(0.7) { cluster.stop(all.suffix(minority.count)) }
+        cluster.hosts[0].isPaused = false
+        cluster.isTimeSteady = false
+        cluster.run(forMs: 10_000)
+        cluster.requireTimeOfDay(aheadByMs: 0, "long sleep")
     }
 
     /// A minority outlives the others, which boot with the time that they had saved and serve before it returns.

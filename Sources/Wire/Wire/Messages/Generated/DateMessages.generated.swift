@@ -103,3 +103,65 @@ extension TimeReading {
         }
     }
 }
+
+/// Precedes each `timeReading` at version 2, as an answer with the id 0, once the time has stepped. The steps
+/// postpone the expiries of older cells, which other messages carry as they are stored.
+package struct TimeSteps: Hashable, Sendable {
+    /// The cluster's time at the last change; the later of two lists holds.
+    package var changedMs: UInt64
+    /// Oldest first.
+    package var steps: [Step]
+
+    package init(changedMs: UInt64, steps: [Step]) {
+        self.changedMs = changedMs
+        self.steps = steps
+    }
+
+    /// Appends the fields in the protocol's encoding.
+    package func encode(into writer: inout ByteWriter) {
+        writer.integer(changedMs)
+        writer.list(steps) { $1.encode(into: &$0) }
+    }
+
+    /// Reads the fields, and throws for one that is out of bounds.
+    package init(from reader: inout ByteReader) throws(WireError) {
+        changedMs = try reader.integer("changed ms")
+        steps = try reader.list("steps", max: 8, minBytes: 32) { reader throws(WireError) in
+            try TimeSteps.Step(from: &reader)
+        }
+    }
+}
+
+extension TimeSteps {
+    /// A span that the cluster's time has skipped on the word of the hosts' clocks.
+    package struct Step: Hashable, Sendable {
+        /// The cluster's time before it.
+        package var startMs: UInt64
+        package var lengthMs: UInt64
+        /// The part that the clocks have taken back, which never counts.
+        package var takenBackMs: UInt64
+        /// The cluster's time from which the rest counts.
+        package var settlesMs: UInt64
+
+        package init(startMs: UInt64, lengthMs: UInt64, takenBackMs: UInt64, settlesMs: UInt64) {
+            self.startMs = startMs
+            self.lengthMs = lengthMs
+            self.takenBackMs = takenBackMs
+            self.settlesMs = settlesMs
+        }
+
+        func encode(into writer: inout ByteWriter) {
+            writer.integer(startMs)
+            writer.integer(lengthMs)
+            writer.integer(takenBackMs)
+            writer.integer(settlesMs)
+        }
+
+        init(from reader: inout ByteReader) throws(WireError) {
+            startMs = try reader.integer("start ms")
+            lengthMs = try reader.integer("length ms")
+            takenBackMs = try reader.integer("taken back ms")
+            settlesMs = try reader.integer("settles ms")
+        }
+    }
+}

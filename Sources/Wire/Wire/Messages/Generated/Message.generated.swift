@@ -231,6 +231,8 @@ package enum Message: Hashable, Sendable {
     case timeRequest
     /// A node's clocks, with a time of day that may lie before or after the cluster's time.
     indirect case timeReading(TimeReading)
+    /// Precedes each `timeReading` at version 2, as an answer with the id 0, once the time has stepped.
+    indirect case timeSteps(TimeSteps)
     /// Is answered at once.
     case ping
     /// Answers a `ping`.
@@ -378,6 +380,7 @@ package enum Message: Hashable, Sendable {
         case .queueCopiesRequest: .queueCopiesRequest
         case .timeRequest: .timeRequest
         case .timeReading: .timeReading
+        case .timeSteps: .timeSteps
         case .ping: .ping
         case .pong: .pong
         case .reachRequest: .reachRequest
@@ -510,6 +513,7 @@ package enum Message: Hashable, Sendable {
         case .queueCopiesRequest(let body): body.encode(into: &writer)
         case .timeRequest: break
         case .timeReading(let body): body.encode(into: &writer)
+        case .timeSteps(let body): body.encode(into: &writer)
         case .ping: break
         case .pong: break
         case .reachRequest(let body): body.encode(into: &writer)
@@ -642,6 +646,7 @@ package enum Message: Hashable, Sendable {
         case .queueCopiesRequest: self = .queueCopiesRequest(try QueueCopiesRequest(from: &reader))
         case .timeRequest: self = .timeRequest
         case .timeReading: self = .timeReading(try TimeReading(from: &reader))
+        case .timeSteps: self = .timeSteps(try TimeSteps(from: &reader))
         case .ping: self = .ping
         case .pong: self = .pong
         case .reachRequest: self = .reachRequest(try ReachRequest(from: &reader))
