@@ -327,6 +327,8 @@ sim: stormo-sim-with-mutants
 	$(SIMULATOR) run --outages --seeds $(SEEDS) $(ARGS)
 	$(SIMULATOR) run --sites --seeds $(SEEDS) $(ARGS)
 	$(SIMULATOR) run --drills --seeds $(SEEDS) $(ARGS)
+	$(SIMULATOR) run --watches --seeds $(SEEDS) $(ARGS)
+	$(SIMULATOR) run --readers --seeds $(SEEDS) $(ARGS)
 
 sim-mutants: stormo-sim-with-mutants
 	$(MUTANTS) $(ARGS)

@@ -145,6 +145,14 @@ groups:
           summary: Retention will soon delete waiting messages of queue {{ $labels.queue }}.
           action: Add workers, or keep records longer (`stormo topic alter`).
 
+      - alert: StormoReaderHoldsRecords
+        expr: sum(stormo_node_partitions_held_back) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: A queue or a consumer group keeps records that are over seven days old.
+          action: "`stormo status` names it, and the command that deletes it."
+
       - alert: StormoQueueLostRecords
         expr: max by (queue) (increase(stormo_queue_lost_records_total[1h])) > 0
         labels: {severity: warning}

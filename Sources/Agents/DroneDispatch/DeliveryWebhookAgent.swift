@@ -30,6 +30,7 @@ enum DeliveryWebhookAgent: OptionalAgent {
 
 /// Relays `delivery_events` to each URL.
 private struct DeliveryWebhooks: Service {
+    private static let groupPrefix = "delivery-webhook-"
     private static let deadLetterTopic = "delivery_events.dead"
     /// A new URL begins this far back, so that it misses nothing while the processes of a cluster start together.
     private static let lookBackMs: UInt64 = 60_000
@@ -47,25 +48,31 @@ private struct DeliveryWebhooks: Service {
         }
         try await untilEnded {
             try await withThrowingTaskGroup(of: Void.self) { group in
+                group.addTask { try await topicRelay.deleteGroups(withPrefix: Self.groupPrefix, except: urls.map(Self.group)) }
                 for url in urls { group.addTask { try await relay(to: url) } }
                 for try await _ in group {}
             }
         }
     }
 
+    private var topicRelay: TopicRelay {
+        TopicRelay(client: client, topic: FleetNames.deliveryEvents, deadLetterTopic: Self.deadLetterTopic, logger: logger)
+    }
+
+    private static func group(of url: WebhookURL) -> String { groupPrefix + TopicRelay.receiverID(of: url.text) }
+
     private func relay(to url: WebhookURL) async throws {
-        let (topic, group) = (FleetNames.deliveryEvents, "delivery-webhook-" + TopicRelay.receiverID(of: url.text))
+        let (topic, group) = (FleetNames.deliveryEvents, Self.group(of: url))
         let startMs = ApplicationClock.nowMs - Self.lookBackMs
         try await untilReachable(pausesMs: 100...5_000, logger) { () async throws(ClientError) in
             try await client.ensureFleetTopics()
-            try await client.ensureTopic(Self.deadLetterTopic, TopicConfiguration(partitions: 1))
+            try await client.ensureTopic(Self.deadLetterTopic, TopicConfiguration(partitions: 1, retentionMs: 0))
             guard try await client.group(group) == nil else { return }
             try await client.seek(group: group, topic: topic, to: .time(startMs))
         }
         logger.info("sending the changes of deliveries to \(url)", metadata: ["group": "\(group)"])
         let sent = Mutex(RecentIDs(capacity: Self.sentIDsMax))
-        let relay = TopicRelay(client: client, topic: topic, deadLetterTopic: Self.deadLetterTopic, logger: logger)
-        try await relay.run(group: group, receiver: "\(url)") { record in
+        try await topicRelay.run(group: group, receiver: "\(url)") { record in
             let id = FleetEvent.header(FleetEvent.idHeader, of: record)
             if let id, sent.withLock({ $0.contains(id) }) { return }
             try await sender.post(WebhookRequest(body: record.value), to: url)

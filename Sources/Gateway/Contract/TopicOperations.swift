@@ -15,7 +15,11 @@ extension Schema {
         .optional(
             "min_in_sync", .whole(0...WireLimits.ringMembersMax),
             "Replicas that must have a record before it is acknowledged; 0 for a majority."),
-        .optional("retention_ms", .count, "Older records are deleted; 0 for no limit."),
+        .optional("retention_ms", .count, "Older records are deleted, finished or not; 0 for no limit."),
+        .optional(
+            "keeps_unfinished", .flag,
+            "True until a retention is chosen: a record goes once it is seven days old and every queue and group has finished it. "
+                + "Sent back beside a `retention_ms` of seven days, it keeps or restores that default."),
         .optional("retention_bytes", .count, "The oldest records are deleted beyond this size; 0 for no limit."),
         .optional("cleanup", .words(TopicRoutes.CleanupWord.self), "`compact` keeps the last record of each key."),
     ]

@@ -67,11 +67,15 @@ struct TopicRoutes {
         // What the request does not say stays as it is, or is the default of a new topic.
         var wanted = present?.configuration ?? TopicConfiguration().replicated(asIn: services.client.cluster)
         let quota = call.identity.grants == nil ? nil : services.configuration.managedTopics
-        if let quota, present == nil { wanted.retentionMs = min(wanted.retentionMs, quota.retentionMsMax) }
+        if let quota, present == nil, quota.retentionMsMax < wanted.retentionMs { wanted.retentionMs = quota.retentionMsMax }
         if let partitions = body.given("partitions") { wanted.partitions = UInt32(partitions.whole) }
         if let factor = body.given("replication_factor") { wanted.replicationFactor = UInt16(factor.whole) }
         if let minInSync = body.given("min_in_sync") { wanted.minInSync = UInt16(minInSync.whole) }
         if let ms = body.given("retention_ms") { wanted.retentionMs = UInt64(ms.whole) }
+        // A document that was read and is put back must not turn the default into a limit.
+        if body.given("keeps_unfinished")?.flag == true, wanted.retentionMs == TopicConfiguration.defaultRetentionMs {
+            wanted.storedRetentionMs = TopicConfiguration.defaultRetentionMs
+        }
         if let bytes = body.given("retention_bytes") { wanted.retentionBytes = UInt64(bytes.whole) }
         if let cleanup = body.given("cleanup") { wanted.cleanup = cleanup.word(CleanupWord.self).wire }
         if let count = present?.configuration.partitions, wanted.partitions < count {
@@ -123,7 +127,7 @@ struct TopicRoutes {
     /// Whether the audit topic may be configured so: it can be created without compaction, and afterwards only its retention changes.
     private static func suitsAuditTopic(_ wanted: TopicConfiguration, replacing present: TopicConfiguration?) -> Bool {
         guard var allowed = present else { return wanted.cleanup == .delete }
-        (allowed.retentionMs, allowed.retentionBytes) = (wanted.retentionMs, wanted.retentionBytes)
+        (allowed.storedRetentionMs, allowed.retentionBytes) = (wanted.storedRetentionMs, wanted.retentionBytes)
         return wanted == allowed
     }
 
@@ -191,6 +195,7 @@ extension JSONWriter {
             $0.member("replication_factor", configuration.replicationFactor)
             $0.member("min_in_sync", configuration.minInSync)
             $0.member("retention_ms", configuration.retentionMs)
+            $0.member("keeps_unfinished", configuration.keepsUnfinished)
             $0.member("retention_bytes", configuration.retentionBytes)
             $0.member("cleanup", configuration.cleanup == .delete ? "delete" : "compact")
         }

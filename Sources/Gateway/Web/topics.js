@@ -154,14 +154,14 @@ function show(topic) {
         loadedQuery = null;
     }
     if (topic) {
-        const { partitions, replication_factor, retention_ms, cleanup } = topic.configuration;
+        const { partitions, replication_factor, retention_ms, keeps_unfinished, cleanup } = topic.configuration;
         setText(byId("topic-name"), topic.name);
         setText(
             byId("topic-settings"),
             [
                 `partitions: ${partitions}`,
                 `replicas: ${replication_factor}`,
-                `retention: ${retention_ms ? age(retention_ms) : "no time limit"}`,
+                `retention: ${retention_ms ? age(retention_ms) : "no time limit"}${keeps_unfinished ? ", longer if unfinished" : ""}`,
                 cleanup === "compact" && "compacted",
             ].filter(Boolean).join(" · "),
         );

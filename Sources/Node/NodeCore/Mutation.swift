@@ -203,6 +203,10 @@ package enum Mutation: String, BreakableRule {
     case leadsWithAnotherLog
     /// Retention goes beyond the high watermark.
     case retentionAboveWatermark
+    /// The default retention deletes what a queue or a group needs, or does so when it cannot list them.
+    case retentionIgnoresReaders, failedCensusCounts
+    /// The watch of a single key takes a cell that a transaction holds as it is.
+    case keyWatchSeesIntent
     /// A follower deletes records by itself.
     case followerTrims
     /// A log that could not be read once is given up as damaged.

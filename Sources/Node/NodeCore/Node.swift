@@ -312,6 +312,7 @@ package struct Node {
             coordinator.scanItemSettled(id, round, item, result, stampMs: stampMs, &context)
         case .partition(let id, let step): partitions.partitionStepDone(id, step, result, &context)
         case .topicReview(let topic): partitions.topicReviewed(topic, result, &context)
+        case .readerCensus: partitions.readersListed(result, &context)
         case .election(let id): partitions.electionStepDone(id, result, &context)
         case .topic(let procedure, let step): topics.topicStepDone(procedure, step, result, &context)
         case .balance(let step): topics.balanceStepDone(step, result, &context)

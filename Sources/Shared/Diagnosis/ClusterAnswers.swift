@@ -32,6 +32,8 @@ package struct ClusterAnswers: Sendable {
     package var groups: [GroupState]? = []
     /// See `ClusterContents.groupsIdleMs`.
     package var groupsIdleMs: [String: UInt64] = [:]
+    /// See `ClusterContents.heldRecords`.
+    package var heldRecords: [HeldRecords]? = []
     /// The nodes that did not report on their partitions in time.
     package var lateNodes: Set<NodeID> = []
     /// The backup whose restore has not ended; nil when there is none, or when that is not known.
@@ -113,9 +115,10 @@ package struct ClusterAnswers: Sendable {
         let restore = SideTask { try? await UnfinishedRestore.backup(in: client) }
         let restoredTopics = SideTask { try? await client.topicsBeingRestored() }
         let backups = SideTask { try? await BackupStatus(from: client) }
-        let contents = await ClusterContents(from: client, includesGroups: includesGroups)
+        let isHeldBack = reportingNodes.contains { $0.statistics[.partitionsHeldBack] ?? 0 > 0 }
+        let contents = await ClusterContents(from: client, includesGroups: includesGroups, includesHeldRecords: isHeldBack)
         (topics, queues, groups, lateNodes) = (contents.topics, contents.queues, contents.groups, contents.lateNodes)
-        (groupsIdleMs, queuePlaces) = (contents.groupsIdleMs, contents.queuePlaces)
+        (groupsIdleMs, queuePlaces, heldRecords) = (contents.groupsIdleMs, contents.queuePlaces, contents.heldRecords)
         unfinishedRestore = await restore.value
         topicsBeingRestored = await restoredTopics.value ?? []
         self.backups = await backups.value

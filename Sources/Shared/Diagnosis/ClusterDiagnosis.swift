@@ -47,7 +47,7 @@ package struct ClusterDiagnosis {
             StoredDamage(answers, labels).problems,
             ConnectionMatrix(answers, labels).problems, PartitionHealth(answers, model).problems,
             ZoneLoss(answers, model).problems, Delays(answers).problems, EarlySigns(answers, labels).problems,
-            QueueHealth(answers).problems,
+            QueueHealth(answers).problems, HoldingReaders(answers).problems,
             KeyStorageHealth(answers).problems, BackupHealth(answers.backups).problems,
             VersionSplit.refusedGateways(answers),
         ]
@@ -187,7 +187,7 @@ package struct ClusterDiagnosis {
             if statistics[.storageReadOnly] ?? 0 > 0, statistics[.dataDirectoryLost] ?? 0 == 0 {
                 let contents = DiskContents(statistics, topics: (try? answers.topics.get()) ?? [])
                 return Problem(
-                    .readOnly, "\(label) is read-only, its disk is full or has failed\(contents.clause)",
+                    .readOnly, "\(label) is read-only, its disk is full or has failed\(contents.clause)\(HoldingReaders(answers).clause)",
                     fix: "free space, it goes on by itself\(contents.remedy)"
                 )
             }

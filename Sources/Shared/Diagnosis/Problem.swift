@@ -44,6 +44,7 @@ package struct Problem: Encodable, Sendable, Hashable {
         case queueWithoutTopic = "queue_without_topic"
         case queueLosesRecords = "queue_loses_records"
         case queueNearRetention = "queue_near_retention"
+        case readerHoldsRecords = "reader_holds_records"
         case transactionStuck = "transaction_stuck"
         case scheduledOverdue = "scheduled_overdue"
         case mergesBehind = "merges_behind"

@@ -42,6 +42,7 @@ struct BackupManifest: Codable, Sendable, Hashable {
         var id: String
         var replicationFactor: UInt16
         var minInSync: UInt16
+        /// See `TopicConfiguration.storedRetentionMs`.
         var retentionMs: UInt64
         var retentionBytes: UInt64
         var isCompacted: Bool
@@ -164,7 +165,7 @@ extension BackupManifest.Topic {
         let configuration = topic.configuration
         self.init(
             name: topic.name, id: "\(topic.id)", replicationFactor: configuration.replicationFactor,
-            minInSync: configuration.minInSync, retentionMs: configuration.retentionMs,
+            minInSync: configuration.minInSync, retentionMs: configuration.storedRetentionMs,
             retentionBytes: configuration.retentionBytes, isCompacted: configuration.cleanup == .compact,
             partitions: partitions,
             ancestors: topic.origin?.ancestors.map { .init(id: "\($0.id)", offsets: $0.offsets) })
@@ -180,9 +181,11 @@ extension BackupManifest.Topic {
     }
 
     var configuration: TopicConfiguration {
-        TopicConfiguration(
+        var configuration = TopicConfiguration(
             partitions: UInt32(partitions.count), replicationFactor: replicationFactor, minInSync: minInSync,
-            retentionMs: retentionMs, retentionBytes: retentionBytes, cleanup: isCompacted ? .compact : .delete)
+            retentionBytes: retentionBytes, cleanup: isCompacted ? .compact : .delete)
+        configuration.storedRetentionMs = retentionMs
+        return configuration
     }
 }
 

@@ -46,7 +46,7 @@ export interface TopicOptions {
   partitions?: number;
   replicationFactor?: number;
   minInSync?: number;
-  /** Seconds; 0 keeps records forever. Default: seven days. */
+  /** A hard limit in seconds; 0 keeps records forever. Default: seven days, and then until the queues have finished them. */
   retention?: number;
   retentionBytes?: number;
   cleanup?: "delete" | "compact";

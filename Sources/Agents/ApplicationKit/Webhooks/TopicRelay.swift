@@ -63,11 +63,24 @@ package struct TopicRelay: Sendable {
         }
     }
 
+    /// Deletes the groups of removed receivers, which would keep the topic's records for ever. Another process may have other
+    /// receivers, so a group goes only once it has been idle for the default retention. Runs until cancelled.
+    package func deleteGroups(withPrefix prefix: String, except kept: [String]) async throws {
+        try await every(ms: 3_600_000) {
+            try await attempt(orLog: "the groups of removed receivers could not be deleted", logger) { () throws(ClientError) in
+                let deleted = try await client.deleteGroups(idleForMs: TopicConfiguration.defaultRetentionMs) {
+                    $0.hasPrefix(prefix) && !kept.contains($0)
+                }
+                for group in deleted { logger.notice("deleted group \(group.debugDescription), whose receiver was removed") }
+            }
+        }
+    }
+
     private func publishDeadLetter(_ found: PositionedRecord, group: String, attempts: Int, reason: String) async throws
     {
         let letter = DeadLetter(
             topic: topic, position: found.position, group: group, attempts: attempts, reason: reason)
-        try await client.publish(deadLetterTopic, [letter.record(of: found.record)])
+        try await client.publish(deadLetter: letter.record(of: found.record), to: deadLetterTopic)
         logger.error("\(reason); the record went to \(deadLetterTopic)")
     }
 }

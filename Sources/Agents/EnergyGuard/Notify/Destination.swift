@@ -27,7 +27,9 @@ struct Destination: Equatable, Sendable, CustomStringConvertible {
     let usesTLS: Bool
 
     /// The name is the same as in release 0.1.0 for a plain URL, so its undelivered alerts survive an upgrade.
-    var consumerGroup: String { "energyguard-webhook-" + id }
+    var consumerGroup: String { Self.groupPrefix + id }
+
+    static let groupPrefix = "energyguard-webhook-"
 
     /// Reads one entry. The error does not repeat it, because it may be a secret.
     init(_ entry: String) throws(ValueProblem) {

@@ -26,6 +26,9 @@ struct Notifier: Service {
             }
             try await withThrowingTaskGroup(of: Void.self) { group in
                 group.addTask { try await listDestinations() }
+                group.addTask {
+                    try await relay.deleteGroups(withPrefix: Destination.groupPrefix, except: destinations.map(\.consumerGroup))
+                }
                 for destination in destinations {
                     let sender = DestinationSender(destination: destination, transports: transports, store: store)
                     group.addTask { try await relayAlerts(by: sender) }
@@ -37,10 +40,11 @@ struct Notifier: Service {
         }
     }
 
+    private var relay: TopicRelay {
+        TopicRelay(client: client, topic: EnergyTopics.alerts, deadLetterTopic: EnergyTopics.deadWebhooks, logger: logger)
+    }
+
     private func relayAlerts(by sender: DestinationSender) async throws {
-        let relay = TopicRelay(
-            client: client, topic: EnergyTopics.alerts, deadLetterTopic: EnergyTopics.deadWebhooks, logger: logger
-        )
         try await relay.run(group: sender.destination.consumerGroup, receiver: "\(sender.destination)") {
             try await sender.send(event: $0.value)
         }

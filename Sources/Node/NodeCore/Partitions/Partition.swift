@@ -213,6 +213,8 @@ final class Primary {
     var retention: Retention?
     /// The log's first batch, as retention last found it.
     var oldestBatch: BatchMark?
+    /// Whether a reader keeps the default retention from deleting old records.
+    var holdsOldRecords = false
     /// Where the unsettled messages of the owning queue began at the previous review.
     var settled: (queue: UInt64, end: Offset)?
     /// The end of what is durable of the own log.

@@ -280,17 +280,20 @@ struct PartitionReplicas {
     /// What this node is to its partitions.
     func gauges(_ context: NodeContext) -> [NodeStatistics.Item] {
         var (led, underReplicated, inConflict, damaged): (UInt64, UInt64, UInt64, UInt64) = (0, 0, 0, 0)
+        var held = 0
         for partition in partitions.all {
             if partition.isDamaged { damaged += 1 }
             switch partition.role {
             case .primary(let primary):
                 led += 1
+                if primary.holdsOldRecords { held += 1 }
                 if isUnderReplicated(primary, context) { underReplicated += 1 }
             case .follower(let follower), .candidate(let follower): if follower.refusedEpoch != nil { inConflict += 1 }
             }
         }
         return [
             Statistic.partitionsLed.item(led),
+            Statistic.partitionsHeldBack.item(held),
             Statistic.partitionsUnderReplicated.item(underReplicated),
             Statistic.partitionsWaiting.item(turns.waitingCount),
             Statistic.logsInConflict.item(inConflict),

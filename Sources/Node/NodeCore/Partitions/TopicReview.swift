@@ -1,3 +1,4 @@
+import QueueCore
 import Wire
 
 /// How often a replica asks whether its topic still exists, and how its records are kept. Nodes may die in the middle of
@@ -5,12 +6,16 @@ import Wire
 struct TopicReviews {
     /// Topics whose register is being read.
     fileprivate var inFlight: Set<TopicID> = []
+    fileprivate var census = ReaderCensus()
 }
 
 /// Where retention wants a log to begin. The searches are fixed at the review, so that those that are loaded are those that run.
 struct Retention {
     /// Everything before the last of the batches that these find is deleted.
     var searches: [LogSearch] = []
+    /// Of the default retention: the first batch that is young, and the first offset that a reader needs, which is nil while the
+    /// readers are unknown. Everything before both is deleted.
+    var finished: (young: LogSearch, needed: Offset?)?
     /// The offset at which a restored log's records begin. What precedes it is deleted if that is one batch without records.
     var restoredStart: Offset = 0
     /// Nothing from this offset on is deleted.
@@ -125,7 +130,19 @@ extension PartitionReplicas {
             limit: Mutation.retentionAboveWatermark.isOn ? partition.log?.end ?? 0 : primary.highWatermark)
         let keptFromMs = max(isAgeLimited ? oldestKeptMs : 0, register.lettersKeptFromMs(in: partition.id, context))
         let isAllYoung = primary.oldestBatch.map { $0.base == facts.firstOffset && $0.appendedMs >= keptFromMs }
-        if keptFromMs > 0, isAllYoung != true { retention.searches.append(.appended(keptFromMs)) }
+        if keptFromMs == 0 || isAllYoung == true {
+            primary.holdsOldRecords = false
+        } else if topic.keepsUnfinished, register.owner == nil, !Mutation.retentionIgnoresReaders.isOn {
+            let census = topicReviews.census.result(atMs: context.nowMs)
+            let needed = census.map {
+                $0.readers.needs(of: partition.id, in: register.name, from: facts.firstOffset, cuts: primary.configuration.cuts)
+                    .reduce(retention.limit) { min($0, $1.offset) }
+            }
+            retention.finished = (.appended(min(keptFromMs, census?.cutoffMs ?? .max)), needed)
+        } else {
+            primary.holdsOldRecords = false
+            retention.searches.append(.appended(keptFromMs))
+        }
         if topic.retentionBytes > 0, bytes > topic.retentionBytes {
             retention.searches.append(.bytesBefore(bytes - topic.retentionBytes))
         }
@@ -135,6 +152,10 @@ extension PartitionReplicas {
         applyRetention(partition.id, &context)
     }
 
+    mutating func readersListed(_ page: OperationResult, _ context: inout NodeContext) {
+        topicReviews.census.receive(page, &context)
+    }
+
     /// Carries out the latest review's retention, if the leadership under which it was planned still lasts.
     mutating func applyRetention(_ id: PartitionID, _ context: inout NodeContext) {
         guard let partition = partitions[id], let primary = partition.primary, let retention = primary.retention,
@@ -142,8 +163,9 @@ extension PartitionReplicas {
         else { return }
         let limit = retention.limit
         let gapEnd = min(retention.restoredStart, limit)
+        let bounds = retention.finished.map { [$0.young] + ($0.needed.map { [.holding($0)] } ?? []) } ?? []
         let searches =
-            retention.searches.map { StoreRead.find($0, id, limit: limit) }
+            (retention.searches + bounds).map { StoreRead.find($0, id, limit: limit) }
             + (gapEnd > facts.firstOffset ? [StoreRead.bytes(id, from: facts.firstOffset, limit: gapEnd)] : [])
         guard context.areLoaded(searches, orPark: .job(.retention(id))) else { return }
         var first = facts.firstOffset
@@ -155,6 +177,17 @@ extension PartitionReplicas {
                 let mark = try context.store.find(search, in: id, limit: limit)
                 first = max(first, mark?.base ?? limit)
                 if mark?.base == first { primary.oldestBatch = mark }
+            }
+            if let (search, needed) = retention.finished {
+                let young = try context.store.find(search, in: id, limit: limit)
+                let oldEnd = young?.base ?? limit
+                if young?.base == facts.firstOffset { primary.oldestBatch = young }
+                if let needed {
+                    primary.holdsOldRecords = needed < oldEnd
+                    first = max(first, min(oldEnd, try context.store.find(.holding(needed), in: id, limit: limit)?.base ?? limit))
+                } else if oldEnd > facts.firstOffset {
+                    topicReviews.census.request(&context)
+                }
             }
         } catch {
             return reportFailure(to: "look for old records of", partition.id, error, &context)

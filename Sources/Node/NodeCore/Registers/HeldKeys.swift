@@ -227,7 +227,11 @@ extension Operation {
     fileprivate var isShown: Bool {
         switch requester {
         case .client, .scan, .watchKey, .transaction(.outcome): true
-        default: false
+        case .keySetRead: !Mutation.keyWatchSeesIntent.isOn
+        case .partition, .election, .topic, .topicReview, .readerCensus, .balance, .ring, .transferPage, .transferKey,
+            .watchPage, .watchSubscribe, .hint, .repairTree, .repairPage, .repairKey, .repairCollect, .expirySweep, .recover,
+            .peer, .transaction, .intent, .timer, .nobody:
+            false
         }
     }
 }

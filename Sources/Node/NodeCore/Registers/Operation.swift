@@ -15,6 +15,8 @@ enum Requester {
     case topic(ProcedureID, step: Int)
     /// A topic whose partitions are led here, and that may be gone.
     case topicReview(TopicID)
+    /// A page of the queues and groups that the default retention waits for.
+    case readerCensus
     /// Where the replicas of partitions are, and where they should be.
     case balance(PartitionBalancer.Step)
     /// A change of the ring.

@@ -48,6 +48,8 @@ struct TopicReport: Encodable, Sendable, Hashable {
     var minInSync: UInt16
     /// Age at which records may go, in milliseconds; 0 keeps them.
     var retentionMs: UInt64
+    /// Whether older records stay until every queue and group has finished them.
+    var keepsUnfinished: Bool
     /// Bytes of a partition above which its oldest records may go; 0 for no bound.
     var retentionBytes: UInt64
     /// `delete` or `compact`.
@@ -67,6 +69,7 @@ struct TopicReport: Encodable, Sendable, Hashable {
         replicationFactor = topic.configuration.replicationFactor
         minInSync = topic.configuration.minInSync
         retentionMs = topic.configuration.retentionMs
+        keepsUnfinished = topic.configuration.keepsUnfinished
         retentionBytes = topic.configuration.retentionBytes
         cleanup = topic.configuration.cleanup == .delete ? "delete" : "compact"
         partitions = topic.partitions.map { partition in
@@ -107,7 +110,7 @@ struct TopicReport: Encodable, Sendable, Hashable {
 
     private var retention: String {
         let bounds = [
-            retentionMs > 0 ? Text.duration(ms: retentionMs) : nil,
+            retentionMs > 0 ? Text.duration(ms: retentionMs) + (keepsUnfinished ? " once finished" : "") : nil,
             retentionBytes > 0 ? "\(Text.size(bytes: retentionBytes)) a partition" : nil,
         ].compactMap { $0 }
         return bounds.isEmpty ? "for good" : bounds.joined(separator: ", ")

@@ -268,7 +268,7 @@ struct GroupReader: Sendable {
         var backoff = Backoff(pauseMs: ClientLimits.consumerPauseMs)
         while true {
             do {
-                try await holding(&lease) { _ = try await consumer.client.publish(policy.topic, [dead]) }
+                try await holding(&lease) { try await consumer.client.publish(deadLetter: dead, to: policy.topic) }
                 consumer.logger.error(
                     "record \(record.position.offset) of \(place) went to '\(policy.topic)' after \(policy.attemptsMax) attempts: \(reason)"
                 )

@@ -2,6 +2,23 @@ public import Wire
 
 /// What operators ask about consumer groups. A group exists by the positions that it keeps.
 extension StormoClient {
+    /// Nothing records which of a group's letters are open, so a new topic gets no retention.
+    package func publish(deadLetter: Record, to topic: String) async throws(ClientError) {
+        _ = try await router.publisher.publish(topic, [deadLetter], creating: TopicConfiguration(retentionMs: 0)).positions()
+    }
+
+    /// Deletes the groups whose positions have not been written for `idleMs`, among those that `isIncluded` selects by name.
+    package func deleteGroups(idleForMs idleMs: UInt64, where isIncluded: (String) -> Bool) async throws(ClientError) -> [String] {
+        let (positions, steps, nowMs) = (try await GroupListing(client: self).positions(of: nil), timeSteps, clusterTimeMs)
+        var deleted: [String] = []
+        for (name, positions) in Dictionary(grouping: positions, by: \.group) where isIncluded(name) {
+            let usedMs = positions.map(\.version.time.milliseconds).max() ?? nowMs
+            guard steps.endMs(of: usedMs + idleMs, setAtMs: usedMs) <= nowMs else { continue }
+            if case .deleted = try await deleteGroup(name) { deleted.append(name) }
+        }
+        return deleted
+    }
+
     /// All groups, in the order of their names. Positions in topics that exist no more are skipped.
     public func groups() async throws(ClientError) -> [GroupSummary] { try await groups(after: "", limit: .max) }
 

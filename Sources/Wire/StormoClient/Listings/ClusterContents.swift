@@ -14,9 +14,11 @@ package struct ClusterContents: Sendable {
     package private(set) var groups: [GroupState]?
     /// How long ago each group was last held or moved, in milliseconds.
     package private(set) var groupsIdleMs: [String: UInt64] = [:]
+    /// Empty when they were not asked for, and nil when they could not be read.
+    package private(set) var heldRecords: [HeldRecords]? = []
 
     /// Reads the positions before the logs, so that none lies beyond the end of its log.
-    package init(from client: StormoClient, includesGroups: Bool) async {
+    package init(from client: StormoClient, includesGroups: Bool, includesHeldRecords: Bool = false) async {
         let (queueListing, groupListing) = (QueueListing(client: client), GroupListing(client: client))
         let readQueues = SideTask { try? await queueListing.scan(nil) }
         let readPositions = SideTask { try? await groupListing.positions(of: nil) }
@@ -46,6 +48,7 @@ package struct ClusterContents: Sendable {
         let positions = await readPositions.value
         groupsIdleMs = groupListing.idleMs(positions ?? [], in: survey)
         if let listed = includesGroups ? positions : [] { groups = try? await groupListing.states(listed, in: survey) }
+        if includesHeldRecords { heldRecords = try? await HeldRecords.all(in: survey, client: client) }
         if found != nil { queues = await described.value }
     }
 }

@@ -72,7 +72,7 @@ struct QueueListing: Sendable {
                     let (backlog, messages) = Self.backlog(in: partition, of: queue, nowMs: nowMs)
                     info.partitions.append(backlog)
                     if backlog.lost > queue.states[partition.index]?.lost ?? 0 { info.hasRecentLoss = true }
-                    let isLimited = RetentionUse(topic.configuration).isLimited
+                    let isLimited = RetentionUse(topic.configuration, isOwned: queue.definition.policy.ownsTopic).isLimited
                     if isLimited, backlog.ready == nil { info.partitions[index].retentionUsed = nil }
                     guard backlog.ready != nil else { continue }
                     let id = PartitionID(topic: topic.id, index: partition.index)
@@ -105,7 +105,7 @@ struct QueueListing: Sendable {
         await markUnattended(&described, queues)
         var origins: [TopicID: TopicOrigin?] = [:]
         for (queue, partition, place, topic) in exposed {
-            let use = RetentionUse(topic.configuration)
+            let use = RetentionUse(topic.configuration, isOwned: queues[queue].definition.policy.ownsTopic)
             guard let log = topic.partitions[partition].extent, var sinceMs = found[place]?.appendedMs, sinceMs > 0
             else {
                 described[queue].partitions[partition].retentionUsed = nil

@@ -2,9 +2,13 @@ import Wire
 
 /// Measures how near a record is to its deletion, as a share of its topic's limits. A limit that is not set gives 0.
 struct RetentionUse {
-    private let topic: TopicConfiguration
+    private var topic: TopicConfiguration
 
-    init(_ topic: TopicConfiguration) { self.topic = topic }
+    /// The default retention deletes no waiting message, unless the queue owns the topic.
+    init(_ topic: TopicConfiguration, isOwned: Bool) {
+        self.topic = topic
+        if topic.keepsUnfinished, !isOwned { self.topic.retentionMs = 0 }
+    }
 
     var isLimited: Bool { topic.cleanup == .delete && (topic.retentionMs > 0 || topic.retentionBytes > 0) }
 

@@ -45,8 +45,3 @@ package struct LetterExpiry: Hashable, Sendable {
         expired = try reader.bool("expired letters") ? try Mark(from: &reader) : nil
     }
 }
-
-extension TopicConfiguration {
-    /// Whether neither retention nor compaction removes a record.
-    package var keepsEverything: Bool { cleanup == .delete && retentionMs == 0 && retentionBytes == 0 }
-}

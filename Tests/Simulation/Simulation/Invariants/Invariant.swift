@@ -16,7 +16,7 @@ enum Invariants {
         switch workload {
         case .registers, .queues: ofRegisters()
         case .logs, .transactions, .backups, .timers, .retries, .names, .claims, .recoveries, .shapes, .outages, .sites,
-            .drills:
+            .drills, .watches, .readers:
             ofRegisters() + ofLogs()
         // It runs no nodes, but only their clocks, which `ClockCluster` checks at every step.
         case .clocks: []

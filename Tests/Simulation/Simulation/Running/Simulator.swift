@@ -92,6 +92,8 @@ package final class Simulator: ClusterObserver, ClusterDriver {
             case .sites: SiteRun(seed: seed).run()
             case .recoveries: RecoveryRun(seed: seed, isTracing: isTracing).run()
             case .timers: TimerRun(seed: seed, isTracing: isTracing).run()
+            case .watches: WatchRun(seed: seed, isTracing: isTracing).run()
+            case .readers: ReaderRun(seed: seed).run()
             case .drills: ClusterDrill(seed: seed).run()
             case .registers, .logs, .backups, .groups, .queues, .transactions:
                 Simulator(scenario, isTracing: isTracing, checksInvariants: checksInvariants).run()

@@ -62,8 +62,7 @@ package struct Scenario: Sendable {
         self.workload = workload
         switch workload {
         case .registers, .groups, .queues, .timers, .clocks, .retries, .names, .claims, .recoveries, .shapes, .outages,
-            .sites,
-            .drills:
+            .sites, .drills, .watches, .readers:
             drawCluster()
         case .logs, .transactions, .backups: drawLogCluster()
         }
@@ -82,7 +81,7 @@ package struct Scenario: Sendable {
         skewMs = drawnSkews()
         switch workload {
         case .registers: drawClients()
-        case .timers, .clocks, .retries, .names, .claims, .recoveries, .shapes, .outages, .sites, .drills: break
+        case .timers, .clocks, .retries, .names, .claims, .recoveries, .shapes, .outages, .sites, .drills, .watches, .readers: break
         case .logs, .backups:
             drawLogClients()
             drawLostTail()

@@ -35,6 +35,10 @@ package enum Workload: CaseIterable, Sendable {
     case sites
     /// Scripts of ageing, unequal disks and moving promises. `ClusterDrill` takes only the seed from the scenario.
     case drills
+    /// Watches of keys and a prefix, beside transactions, expiries and changes of the ring. `WatchRun` takes only the seed.
+    case watches
+    /// Queues and groups that lag behind the default retention. `ReaderRun` takes only the seed from the scenario.
+    case readers
 
     var hasLogs: Bool { self == .logs || self == .transactions || self == .backups }
 
@@ -55,6 +59,8 @@ package enum Workload: CaseIterable, Sendable {
             self = .shapes
         case .recovery: self = .recoveries
         case .node(.damagedPrimaryDrops), .node(.answerEpochUnchecked), .node(.leadsWithAnotherLog): self = .drills
+        case .node(.keyWatchSeesIntent): self = .watches
+        case .node(.retentionIgnoresReaders), .node(.failedCensusCounts): self = .readers
         case .timer: self = .timers
         case .node(let mutation) where Mutation.ofClocks.contains(mutation): self = .clocks
         case .node(let mutation) where Mutation.ofDrills.contains(mutation): self = .drills

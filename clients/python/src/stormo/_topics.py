@@ -140,7 +140,8 @@ def create_topic(
 ) -> Plan[None]:
     """Creates a topic, or changes the given settings of an existing one. Needs the admin role.
 
-    A new topic has 8 partitions and keeps records for seven days. `retention` is in seconds; 0 keeps records forever.
+    A new topic has 8 partitions and keeps records for seven days, and then until its queues have finished them.
+    `retention` is a hard limit in seconds; 0 keeps records forever.
     """
     session = session.limited(timeout)
     body = present(

@@ -23,38 +23,13 @@ package struct CreateTopic: Hashable, Sendable {
     }
 }
 
-/// How a topic is kept.
-public struct TopicConfiguration: Hashable, Sendable {
-    /// Partitions, 1 to 1,024; may grow later.
-    public var partitions: UInt32
-    /// Copies of each partition as configured; in force is the lower of this and the number of nodes.
-    public var replicationFactor: UInt16
-    /// How few in-sync replicas still take publishes; 0 for a majority of the replicas.
-    public var minInSync: UInt16
-    /// Age at which records may go, in milliseconds; 0 keeps them. Not for compacted topics.
-    public var retentionMs: UInt64
-    /// Bytes of a partition above which its oldest records may go; 0 for no bound. Not for compacted topics.
-    public var retentionBytes: UInt64
-    public var cleanup: Cleanup
-
-    public init(
-        partitions: UInt32 = 8, replicationFactor: UInt16 = 3, minInSync: UInt16 = 0,
-        retentionMs: UInt64 = 7 * 86_400_000, retentionBytes: UInt64 = 0, cleanup: Cleanup = .delete
-    ) {
-        self.partitions = partitions
-        self.replicationFactor = replicationFactor
-        self.minInSync = minInSync
-        self.retentionMs = retentionMs
-        self.retentionBytes = retentionBytes
-        self.cleanup = cleanup
-    }
-
+extension TopicConfiguration {
     /// Appends the fields in the protocol's encoding.
     package func encode(into writer: inout ByteWriter) {
         writer.integer(partitions)
         writer.integer(replicationFactor)
         writer.integer(minInSync)
-        writer.integer(retentionMs)
+        writer.integer(storedRetentionMs)
         writer.integer(retentionBytes)
         writer.integer(cleanup.rawValue)
     }
@@ -64,7 +39,7 @@ public struct TopicConfiguration: Hashable, Sendable {
         partitions = try reader.integer("partitions", min: 1, max: 1_024)
         replicationFactor = try reader.integer("replication factor", min: 1)
         minInSync = try reader.integer("min in sync")
-        retentionMs = try reader.integer("retention ms")
+        storedRetentionMs = try reader.integer("retention ms")
         retentionBytes = try reader.integer("retention bytes")
         cleanup = try reader.raw("cleanup", Cleanup.self)
     }
