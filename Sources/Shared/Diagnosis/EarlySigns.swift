@@ -47,7 +47,7 @@ struct EarlySigns {
                 problems.append(
                     Problem(
                         .diskFull,
-                        "the disk of \(node) has \(Text.size(bytes: free)) left (\(Text.fixed(percent, digits: 1)) %)\(contents.clause)",
+                        "the disk of \(node) has \(Text.size(bytes: free)) left (\(Text.fixed(percent, digits: 1)) %)\(contents.clause)\(HoldingReaders(answers).clause)",
                         fix:
                             "free space there, shorten the retention of topics (stormo topic alter), or add nodes (stormo ring add)\(contents.remedy)"
                     ))

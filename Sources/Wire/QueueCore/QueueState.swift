@@ -90,7 +90,7 @@ package struct QueueState: Hashable, Sendable {
     /// The first offset that was never looked at.
     package internal(set) var next: Offset
     /// Messages that became dead letters.
-    package internal(set) var dead: UInt64 = 0
+    package var dead: UInt64 = 0
     /// Records that retention removed before they were settled.
     package internal(set) var lost: UInt64 = 0
     /// In order of offset. It can exceed `QueuePolicy.windowMax`, since each blocked run can add its head and its copied part.

@@ -25,6 +25,8 @@ struct RunCommand: AsyncParsableCommand {
     @Flag(help: "Five to twelve nodes lose some nodes or links.") var outages = false
     @Flag(help: "A zone is cut off, lost and replaced.") var sites = false
     @Flag(help: "Scripts let a cluster age, slow its disks and move its promises.") var drills = false
+    @Flag(help: "Clients watch keys and a prefix beside transactions, expiries and changes of the ring.") var watches = false
+    @Flag(help: "Queues and groups lag behind the default retention.") var readers = false
     @OptionGroup var reduction: ReductionOptions
     @Option(help: "Scenarios at a time.") var jobs = Processors.count
 
@@ -57,6 +59,8 @@ struct RunCommand: AsyncParsableCommand {
         if recoveries { return .recoveries }
         if shapes { return .shapes }
         if outages { return .outages }
+        if watches { return .watches }
+        if readers { return .readers }
         if sites { return .sites }
         if drills { return .drills }
         if timers { return .timers }
