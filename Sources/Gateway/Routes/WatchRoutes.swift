@@ -32,7 +32,7 @@ struct WatchRoutes {
 
     /// The event of a change.
     @Sendable static func event(_ change: WatchEvent.Change) -> WatchStream.Event? {
-        var writer = JSONWriter(capacity: change == .nothing ? 0 : 256)
+        var writer = JSONWriter(capacity: change == .nothing ? 0 : 256, losesLineBreaks: true)
         switch change {
         case .put(let key, let value):
             guard !key.isSystem else { return nil }

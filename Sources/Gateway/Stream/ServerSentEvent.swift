@@ -27,10 +27,10 @@ enum ServerSentEvent {
 
     /// The first words of a stream: how long to wait before a new connection in ms, and where the stream stands, so that
     /// somebody who is cut off before the first event still resumes here.
-    static func opening(id: String?) -> [UInt8] { Array("retry: 2000\n\(id.map { "id: \($0)\n" } ?? "")\n".utf8) }
+    static func opening(id: String?) -> [UInt8] { Array("retry: 2000\n".utf8) + (id.map(position) ?? [0x0A]) }
 
-    /// Moves the client's position without an event.
-    static func position(id: String) -> [UInt8] { Array("id: \(id)\n\n".utf8) }
+    /// Moves the client's position. It needs data, because Firefox drops a block without any, and its id too.
+    static func position(id: String) -> [UInt8] { Array("event: position\ndata: {}\nid: \(id)\n\n".utf8) }
 
     /// Keeps a silent connection open.
     static let comment = Array(":\n\n".utf8)

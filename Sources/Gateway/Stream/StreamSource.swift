@@ -67,7 +67,7 @@ package struct StreamSource: Sendable {
     func data(of found: PositionedRecord) -> [UInt8]? {
         let value = found.record.value
         guard showsWholeRecords else { return JSONCheck.isValid(value) ? shown?(value) ?? value : nil }
-        var json = JSONWriter(capacity: value.count + 256)
+        var json = JSONWriter(capacity: value.count + 256, losesLineBreaks: true)
         RecordDocument.write(found, to: &json)
         return json.bytes
     }

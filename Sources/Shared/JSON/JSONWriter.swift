@@ -3,9 +3,14 @@ package struct JSONWriter {
     /// What has been written.
     package private(set) var bytes: [UInt8] = []
     private var needsComma = false
+    /// Whether spaces will replace the text's line breaks, as in an event.
+    let losesLineBreaks: Bool
 
     /// A writer with room for `capacity` bytes.
-    package init(capacity: Int = 256) { bytes.reserveCapacity(capacity) }
+    package init(capacity: Int = 256, losesLineBreaks: Bool = false) {
+        self.losesLineBreaks = losesLineBreaks
+        bytes.reserveCapacity(capacity)
+    }
 
     // MARK: Values
 
