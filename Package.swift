@@ -213,11 +213,12 @@ let package = Package(
         library("Claims", "Shared/Claims", ["Wire", "JSON"]),
 
         // Gateway: the cluster as HTTP. It knows no application.
+        .systemLibrary(name: "CSocketOwner", path: "Sources/Gateway/CSocketOwner"),
         library(
             "Gateway", "Gateway",
             [
                 "JSON", "Telemetry", "Diagnosis", "Wire", "WireTransport", "COpenSSL", "StormoClient", "Claims",
-                "QueueCore", deque, httpTypes, nioCore,
+                "QueueCore", "CSocketOwner", deque, httpTypes, nioCore,
                 nioPosix, nioHTTP1, logging, lifecycle,
             ],
             resources: [.copy("Web")]),

@@ -63,8 +63,12 @@ package struct GatewayConfiguration: Sendable {
     package var trustsHost = false
     /// Whether `stormo up` has made the first administrator, and printed the password.
     package var isDemo = false
+    /// Whether the system user who runs the gateway needs no token although the cluster has users.
+    package var trustsOwnUser = false
+    /// The file with an administrator's token, which a refusal names to the host's other users.
+    package var tokenPath: String?
 
-    /// On loopback the calls of clients and operators need no token, unless the cluster has users (development).
+    /// On loopback some calls of clients and operators may need no token; see `Pipeline.isTrusted`.
     package var isOpen: Bool { isLoopback && (trustsHost || users.isEmpty) }
 
     /// Throws when a gateway must not start with these settings.

@@ -111,7 +111,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: The consumer group {{ $labels.group }} is {{ $value | humanizeDuration }} behind.
+          summary: The consumer group {{ or $labels.group "(unnamed)" }} is {{ $value | humanizeDuration }} behind.
           action: Look whether its members run (`stormo group describe`), and add some.
 
       - alert: StormoListingIncomplete
@@ -127,7 +127,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: A message of queue {{ $labels.queue }} has waited {{ $value | humanizeDuration }}.
+          summary: A message of queue {{ or $labels.queue "(unnamed)" }} has waited {{ $value | humanizeDuration }}.
           action: Check that its workers run (`stormo queue show`), and add some.
 
       - alert: StormoQueueWithoutWorker
@@ -135,14 +135,14 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: Messages wait in queue {{ $labels.queue }}, which has no worker.
+          summary: Messages wait in queue {{ or $labels.queue "(unnamed)" }}, which has no worker.
           action: Start a worker, or pause the queue.
 
       - alert: StormoQueueNearRetention
         expr: max by (queue) (stormo_queue_retention_used_ratio) > 0.75
         labels: {severity: warning}
         annotations:
-          summary: Retention will soon delete waiting messages of queue {{ $labels.queue }}.
+          summary: Retention will soon delete waiting messages of queue {{ or $labels.queue "(unnamed)" }}.
           action: Add workers, or keep records longer (`stormo topic alter`).
 
       - alert: StormoReaderHoldsRecords
@@ -154,17 +154,18 @@ groups:
           action: "`stormo status` names it, and the command that deletes it."
 
       - alert: StormoQueueLostRecords
-        expr: max by (queue) (increase(stormo_queue_lost_records_total[1h])) > 0
+        # Without a token the sample is a sum, which falls when a queue is deleted. `increase` would take that for a rise.
+        expr: max by (queue) (stormo_queue_lost_records_total - min_over_time(stormo_queue_lost_records_total[1h])) > 0
         labels: {severity: warning}
         annotations:
-          summary: Retention has deleted unsettled records of queue {{ $labels.queue }}.
+          summary: Retention has deleted unsettled records of queue {{ or $labels.queue "(unnamed)" }}.
           action: Add workers, or keep records longer (`stormo topic alter`).
 
       - alert: StormoQueueDeadLetters
-        expr: max by (queue) (increase(stormo_queue_dead_letters_total[1h])) > 0
+        expr: max by (queue) (stormo_queue_dead_letters_total - min_over_time(stormo_queue_dead_letters_total[1h])) > 0
         labels: {severity: warning}
         annotations:
-          summary: Queue {{ $labels.queue }} has sent messages to its dead-letter topic.
+          summary: Queue {{ or $labels.queue "(unnamed)" }} has sent messages to its dead-letter topic.
           action: Read their reasons (`stormo queue peek`), fix the cause, and run `stormo queue redrive`.
 
       - alert: StormoClocksLeapt

@@ -12,6 +12,8 @@ scrape_configs:
     scheme: https
     tls_config:
       ca_file: ca.crt
+    # Alerts name their queue or group only with a token: stormo token create prometheus --allow 'read:*:*'
+    # authorization: {credentials_file: stormo-token}
     static_configs:
       - targets: [gateway-1.example:8080, gateway-2.example:8080]
 

@@ -1,11 +1,22 @@
 import FoundationEssentials
 import StormoClient
+import Synchronization
 import Wire
 import WireTransport
 
 /// Whom a gateway knows: the users of its settings, and those of the cluster as they were a moment ago. While the cluster does not
-/// answer, the gateway goes by what it knew.
+/// answer, the gateway goes by what it knew, unless it may be on the smaller side of a split.
 final class AccountDirectory: Sendable {
+    private final class LastRead: Sendable {
+        /// When it began, by the monotonic clock.
+        let ms = Atomic<UInt64>(0)
+    }
+
+    /// How long the accounts hold without most nodes, in milliseconds. An admitted request may wait for another second.
+    private static let cutOffMs: UInt64 = 4_000
+
+    private let lastRead = LastRead()
+    private let reachesMostNodes: @Sendable () -> Bool
     private let configured: [GatewayUser]
     private let stored: SharedAnswer<KnownAccounts>
     /// The time of day by which tokens and tickets expire.
@@ -14,16 +25,32 @@ final class AccountDirectory: Sendable {
     /// Asks the cluster again after `maxAgeMs`: so long a removed user can still be served.
     init(
         configured: [GatewayUser], maxAgeMs: UInt64, nowMs: @escaping @Sendable () -> UInt64,
-        load: @escaping @Sendable () async throws -> Accounts
+        reachesMostNodes: @escaping @Sendable () -> Bool = { true }, load: @escaping @Sendable () async throws -> Accounts
     ) {
         self.configured = configured
-        self.nowMs = nowMs
-        stored = SharedAnswer(maxAgeMs: maxAgeMs, keepsLast: true) { earlier in
-            do { return KnownAccounts(try await load(), after: earlier) } catch let error as AccountError {
+        (self.nowMs, self.reachesMostNodes) = (nowMs, reachesMostNodes)
+        stored = SharedAnswer(maxAgeMs: maxAgeMs, keepsLast: true) { [lastRead] earlier in
+            do {
+                let beganMs = SystemClock.monotonicMs
+                let accounts = try await load()
+                lastRead.ms.store(beganMs, ordering: .relaxed)
+                return KnownAccounts(accounts, after: earlier)
+            } catch let error as AccountError {
                 throw ClientError.refused(.wrongVersion, "\(error)")
             }
         }
     }
+
+    /// Whether most nodes may have revoked an account that this gateway still knows.
+    var isOutdated: Bool {
+        SystemClock.monotonicMs > lastRead.ms.load(ordering: .relaxed) + Self.cutOffMs && !reachesMostNodes()
+    }
+
+    static var outdated: Problem {
+        Problem(ClientError.noQuorum("this gateway reaches at most half of the nodes, so it cannot check the account"))
+    }
+
+    func isConfigured(_ name: String) -> Bool { configured.contains { $0.name == name } }
 
     /// `nowMs`, for sessions.
     var now: Date { Date(timeIntervalSince1970: Double(nowMs()) / 1_000) }

@@ -11,6 +11,10 @@ extension Accounts {
             throw ClientError.outcomeUnknown(
                 "the change is stored, but a gateway that starts during an outage may miss it: \(error)")
         }
+        guard client.cluster?.isSeenAlone != true else {
+            throw ClientError.outcomeUnknown(
+                "the change is stored, but at most half of the nodes are within reach, so the gateways of the others may miss it")
+        }
         return value
     }
 }

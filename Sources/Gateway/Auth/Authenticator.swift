@@ -60,6 +60,11 @@ struct Authenticator: Sendable {
 
     static let admin = Identity(name: "admin-token", role: .admin)
 
+    /// Whether the identity is that of a stored account which this gateway cannot check at present.
+    func mayBeRevoked(_ identity: Identity) -> Bool {
+        accounts.isOutdated && identity != Self.admin && !accounts.isConfigured(identity.name)
+    }
+
     private func isAdminToken(_ token: String) -> Bool { adminToken.map { ConstantTime.areEqual(token, $0) } ?? false }
 
     /// Who a token of ours was made out to, with the role that this name has now.

@@ -10,9 +10,11 @@ final class LongWait: Sendable {
     var hasClientLeft: Bool { isAbandoned.load(ordering: .relaxed) }
 
     /// Runs `body` in a task that is cancelled when the client leaves or the gateway stops accepting connections. Throws 503 if the
-    /// gateway or this client has too many waiting requests.
+    /// gateway or this client has too many waiting requests. If the client has lost its rights meanwhile, `release` gives back
+    /// what `body` has taken for it.
     func run<Value: Sendable>(
-        for call: Call, in context: GatewayContext, _ body: @escaping @Sendable () async throws -> Value
+        for call: Call, in context: GatewayContext, _ body: @escaping @Sendable () async throws -> Value,
+        release: (Value) async -> Void = { _ in }
     ) async throws -> Value {
         let slot = try context.waits.acquire(for: call)
         context.metrics.addWaiting(1)
@@ -27,6 +29,11 @@ final class LongWait: Sendable {
         }
         // A request of SQS has no `wait_ms`, and all of its wait counts as asked for.
         let waitMs = call.acceptedBody?.given("wait_ms")?.whole ?? .max
-        return try await call.waiting(atMostMs: waitMs) { try await task.value }
+        let value = try await call.waiting(atMostMs: waitMs) { try await task.value }
+        do { try await call.authorizeAgain() } catch {
+            await release(value)
+            throw error
+        }
+        return value
     }
 }

@@ -38,14 +38,16 @@ final class RequestDecoder: ChannelInboundHandler {
     private static let framingBytesMax = 64 << 10
 
     private let authenticator: Authenticator
+    private let peer: ConnectionPeer
     private let emit: (RequestPart) -> Void
     private var state = State.betweenRequests
     private var repeated: RepeatedRequest?
     /// Bytes received since the head of the present request, less those that its body accounts for.
     private var framingBytes = 0
 
-    init(authenticator: Authenticator, emit: @escaping (RequestPart) -> Void) {
+    init(authenticator: Authenticator, peer: ConnectionPeer, emit: @escaping (RequestPart) -> Void) {
         self.authenticator = authenticator
+        self.peer = peer
         self.emit = emit
     }
 
@@ -101,7 +103,7 @@ final class RequestDecoder: ChannelInboundHandler {
         case (.finished, _): break
         case (_, .head(let parsed)):
             do {
-                let head = try RequestHead(parsed, authenticator: authenticator)
+                let head = try RequestHead(parsed, authenticator: authenticator, peer: peer)
                 state = .inBody(head)
                 framingBytes = 0
                 emit(.head(head))

@@ -10,7 +10,7 @@ struct RequestHead: Sendable {
 
 extension RequestHead {
     /// Reduces the forms of a target (RFC 9112, section 3.2) to a path. Throws what ``RequestHeaders`` throws.
-    init(_ head: HTTPRequestHead, authenticator: Authenticator) throws(Problem) {
+    init(_ head: HTTPRequestHead, authenticator: Authenticator, peer: ConnectionPeer) throws(Problem) {
         guard !head.uri.hasPrefix("*") || (head.uri == "*" && head.method == .OPTIONS) else {
             throw .notHTTP("its target must begin with a slash, found \(head.uri.prefix(100))")
         }
@@ -23,7 +23,7 @@ extension RequestHead {
         } else {
             target = head.method == .CONNECT ? "/" : head.uri
         }
-        headers = try RequestHeaders(head, authority: authority, authenticator: authenticator)
+        headers = try RequestHeaders(head, authority: authority, authenticator: authenticator, peer: peer)
     }
 }
 
@@ -52,10 +52,12 @@ final class RequestHeaders: Sendable {
     let shown: Authenticator.Shown?
     /// See ``Forwarding/isLocal(_:)``.
     let isLocal: Bool
+    /// The connection's peer, and that of a balancer in front.
+    private let peers: [ConnectionPeer]
 
     /// Throws for a head whose host or end a proxy could read differently (RFC 9112, sections 3.2 and 6.1).
     /// - Parameter authority: the host in the target, if it has one.
-    fileprivate init(_ head: HTTPRequestHead, authority: Substring?, authenticator: Authenticator) throws(Problem) {
+    fileprivate init(_ head: HTTPRequestHead, authority: Substring?, authenticator: Authenticator, peer: ConnectionPeer) throws(Problem) {
         guard let method = HTTPRequest.Method(head.method.rawValue) else { throw .notHTTP("its method is no token") }
         var fields = HTTPFields()
         fields.reserveCapacity(head.headers.count)
@@ -91,7 +93,11 @@ final class RequestHeaders: Sendable {
         readCondition = ReadCondition(method, fields)
         shown = authenticator.shown(in: fields)
         isLocal = Forwarding.isLocal(fields)
+        peers = [peer] + (ConnectionPeer.forwarded(by: fields).map { [$0] } ?? [])
     }
+
+    /// See ``ConnectionPeer/isOwnUser``.
+    var isOfOwnUser: Bool { peers.allSatisfy(\.isOwnUser) }
 
     /// Whether the client promises that no other attempt with its `Idempotency-Key` is on its way, and that none follows a response.
     var isSoleAttempt: Bool { fields.value(of: .idempotencyScope) == "retries" }

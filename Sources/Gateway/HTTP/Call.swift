@@ -9,6 +9,15 @@ import WireTransport
 
 /// A request that has passed all checks of its route.
 package struct Call: Sendable {
+    /// What has admitted a call, and can check its credentials again.
+    enum Admitter: Sendable {
+        case route(Pipeline)
+        case sqs(SQSExchange)
+    }
+
+    /// A response within so many milliseconds of the admission needs no second check, as a revocation may take five seconds.
+    private static let admissionMs: UInt64 = 1_000
+
     /// What does not change after admission. It is shared, so that a copy of a call retains one object instead of thirty.
     final class Admitted: Sendable {
         let head: RequestHead
@@ -17,13 +26,16 @@ package struct Call: Sendable {
         let identity: Identity
         let record: RequestRecord
         let channel: any Channel
+        let admitter: Admitter?
+        let atMs = SystemClock.monotonicMs
         /// See ``Call/waiting(atMostMs:_:)``.
         let waitedUs = Atomic<UInt64>(0)
 
         init(
             _ head: RequestHead, _ parameters: [(name: String, value: String)], _ query: Query, _ identity: Identity,
-            _ record: RequestRecord, _ channel: any Channel
+            _ record: RequestRecord, _ channel: any Channel, _ admitter: Admitter?
         ) {
+            self.admitter = admitter
             (self.head, self.parameters, self.query) = (head, parameters, query)
             (self.identity, self.record, self.channel) = (identity, record, channel)
         }
@@ -33,9 +45,9 @@ package struct Call: Sendable {
 
     init(
         head: RequestHead, parameters: [(name: String, value: String)], query: Query, identity: Identity,
-        record: RequestRecord, channel: any Channel
+        record: RequestRecord, channel: any Channel, admitter: Admitter? = nil
     ) {
-        admitted = Admitted(head, parameters, query, identity, record, channel)
+        admitted = Admitted(head, parameters, query, identity, record, channel, admitter)
     }
 
     var head: RequestHead { admitted.head }
@@ -83,6 +95,23 @@ package struct Call: Sendable {
             admitted.waitedUs.add(us / 1_000 < UInt64(atMostMs) ? us : UInt64(atMostMs) * 1_000, ordering: .relaxed)
         }
         return try await body()
+    }
+
+    /// Throws if the client has lost its rights. A handler that has waited must call it before it responds.
+    package func authorizeAgain() async throws {
+        guard SystemClock.monotonicMs > admitted.atMs + Self.admissionMs else { return }
+        switch (admitted.admitter, record.route) {
+        case (.route(let pipeline)?, let route?):
+            try await pipeline.authorizeAgain(head.headers, nil, for: route, grants: identity.grants)
+        case (.sqs(let exchange)?, _): try await exchange.authorizeAgain(identity)
+        default: break
+        }
+    }
+
+    /// See ``Pipeline/mayGet(_:beside:)``.
+    func mayGet(_ path: Substring) async -> Bool {
+        guard case .route(let pipeline)? = admitted.admitter else { return false }
+        return await pipeline.mayGet(path, beside: self)
     }
 
     /// What the route says that it takes.

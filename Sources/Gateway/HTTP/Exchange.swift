@@ -71,7 +71,7 @@ final class Exchange {
         }
         let identity: Identity
         do {
-            identity = try caller.identity(for: route)
+            identity = try pipeline.identity(of: caller, headers, for: route)
         } catch {
             // A client that guesses tokens is limited by its address, so it cannot flood the audit log.
             try limitRate(of: nil, route)
@@ -83,7 +83,7 @@ final class Exchange {
         try route.check(query)
         if route.isAdministrative { audited = identity }
         let call = Call(
-            head: head, parameters: parameters, query: query, identity: identity, record: record, channel: channel)
+            head: head, parameters: parameters, query: query, identity: identity, record: record, channel: channel, admitter: .route(pipeline))
         if let grants = identity.grants {
             try (route.resources ?? .closed).authorizeHead(of: call, grants)
             self.grants = grants
@@ -114,7 +114,7 @@ final class Exchange {
         try allowance?.admit(head.headers.bodyBytes ?? 0)
         client = identity.name
         call = Call(
-            head: head, parameters: [], query: try Query(""), identity: identity, record: record, channel: channel)
+            head: head, parameters: [], query: try Query(""), identity: identity, record: record, channel: channel, admitter: .sqs(sqs))
         return .admitted(readsBody: true)
     }
 

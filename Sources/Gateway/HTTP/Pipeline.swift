@@ -20,9 +20,9 @@ final class Pipeline: Sendable {
     private let deferredAnswers: DeferredAnswers
     let ticketStreams: ClientSlots
     let openStreams: ClientSlots
-    private let accesses: StreamAccesses
+    let accesses: StreamAccesses
     /// Whether calls need no token as long as the cluster has no users.
-    private let isOpen: Bool
+    let isOpen: Bool
     private let date = DateHeader()
     private let hosts: HostCheck
     /// See ``BodyAllowance``.
@@ -146,62 +146,6 @@ final class Pipeline: Sendable {
             headers.append(contentsOf: CrossOrigin.preflight(methods: methods))
         }
         return Response(status: .noContent, headers: headers)
-    }
-
-    // MARK: The caller
-
-    /// The caller as far as it is known without asking the cluster; nil otherwise.
-    func knownCaller(_ headers: RequestHeaders, of route: Route) -> Caller? {
-        guard route.role != .open else { return Caller(credential: .none, isTrusted: false) }
-        guard let credential = headers.shown.flatMap(authenticator.knownCredential) else { return nil }
-        let isTrusted = isTrusted(credential, headers) ?? authenticator.accounts.isKnownEmpty
-        return isTrusted.map { Caller(credential: credential, isTrusted: $0) }
-    }
-
-    /// The caller of a route that needs a role, asking the cluster where necessary.
-    func caller(_ headers: RequestHeaders, _ ticket: StreamTicket.Presented?) async throws -> Caller {
-        let credential =
-            if let ticket { try await authenticator.credential(of: ticket) } else {
-                try await authenticator.credential(of: headers.fields)
-            }
-        if let isTrusted = isTrusted(credential, headers) {
-            return Caller(credential: credential, isTrusted: isTrusted)
-        }
-        return Caller(credential: credential, isTrusted: try await authenticator.accounts.isEmpty())
-    }
-
-    /// Whether a client needs no token; nil if that holds only while the cluster has no users.
-    func isTrusted(_ credential: Credential, _ headers: RequestHeaders) -> Bool? {
-        guard isOpen, credential == .none, headers.isLocal else { return false }
-        return configuration.trustsHost ? true : nil
-    }
-
-    /// Makes a stream end when its client loses the rights with which it began. Every stream checks before it sends; that of a client
-    /// with grants also checks while it is silent.
-    func authorizing(
-        _ stream: @escaping Response.Stream, _ headers: RequestHeaders, _ ticket: StreamTicket.Presented?,
-        for route: Route, client: String?, grants: Grants?
-    ) -> Response.Stream {
-        let key = StreamAccesses.Key(
-            route: route.path, client: client, grants: grants, isLocal: headers.isLocal,
-            secrets: [headers.fields[.authorization], headers.fields[.cookie], ticket?.text])
-        return { [self] plain in
-            var writer = plain
-            writer.access = accesses.add(plain.channel, for: key) { [self] in
-                try await authorizeAgain(headers, ticket, for: route, grants: grants)
-            }
-            defer { accesses.remove(plain.channel, for: key) }
-            try await stream(writer)
-        }
-    }
-
-    /// Throws if the token was revoked or has expired, its user was removed or has lost the role, or the grants are no longer `grants`.
-    /// While the cluster cannot be asked, the stream goes on.
-    private func authorizeAgain(
-        _ headers: RequestHeaders, _ ticket: StreamTicket.Presented?, for route: Route, grants: Grants?
-    ) async throws(Problem) {
-        guard let identity = try (try? await caller(headers, ticket))?.identity(for: route) else { return }
-        guard identity.grants == grants else { throw .forbidden("the grants of \(identity.name) have changed") }
     }
 
     // MARK: The handler

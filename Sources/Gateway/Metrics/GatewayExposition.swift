@@ -9,7 +9,7 @@ enum GatewayExposition {
     static func text(
         metrics: GatewayMetrics, streams: [StreamFeed] = [], client: [NodeStatistics.Item], nodes: [NodeReport],
         problems: [Diagnosis.Problem]? = nil, groups: [GroupState]? = [], queues: [QueueInfo]? = [],
-        workers: [String: Int]? = nil, backups: BackupStatus? = nil, tokenValidMs: UInt64? = nil,
+        workers: [String: Int]? = nil, backups: BackupStatus? = nil, tokenValidMs: UInt64? = nil, showsNames: Bool = true,
         applications: [@Sendable (inout PrometheusText) -> Void] = []
     ) -> String {
         var out = PrometheusText()
@@ -31,9 +31,9 @@ enum GatewayExposition {
         ClientMetrics.metrics.write([([], client)], to: &out)
         for write in applications { write(&out) }
         if let problems { write(problems, &out) }
-        write(groups ?? [], &out)
-        write(queues ?? [], &out)
-        writeWorkers(workers, of: queues ?? [], &out)
+        let readers = ReaderMetrics(showsNames: showsNames)
+        readers.write(groups ?? [], to: &out)
+        readers.write(queues ?? [], workers: workers, to: &out)
         writeCompleteness(groups, queues, &out)
         write(backups ?? BackupStatus(), &out)
         // Without a name, because this route needs no token.
@@ -78,67 +78,6 @@ enum GatewayExposition {
         for time in times {
             out.begin(time.name, .gauge, time.help)
             if let ms = time.ms { out.sample(time.name, [], Double(ms) / 1_000) }
-        }
-    }
-
-    private static func write(_ groups: [GroupState], _ out: inout PrometheusText) {
-        out.begin("stormo_group_lag_records", .gauge, "Records that a consumer group has not read.")
-        for group in groups {
-            if let lag = group.lagRecords { out.sample("stormo_group_lag_records", [("group", group.name)], lag) }
-        }
-        out.begin(
-            "stormo_group_lag_seconds", .gauge, "How long the oldest record waits that a consumer group has not read.")
-        for group in groups {
-            if let ms = group.lagMs {
-                out.sample("stormo_group_lag_seconds", [("group", group.name)], Double(ms) / 1_000)
-            }
-        }
-    }
-
-    /// Unknown counts have no samples.
-    private static func writeWorkers(_ counts: [String: Int]?, of queues: [QueueInfo], _ out: inout PrometheusText) {
-        out.begin("stormo_queue_workers", .gauge, "Accounts and addresses that receive from a queue through a gateway.")
-        guard let counts else { return }
-        for queue in queues { out.sample("stormo_queue_workers", [("queue", queue.name)], counts[queue.name] ?? 0) }
-    }
-
-    /// An unknown number has no sample.
-    private static func write(_ queues: [QueueInfo], _ out: inout PrometheusText) {
-        let counts: [(name: String, type: MetricType, help: String, value: (QueueInfo) -> UInt64?)] = [
-            ("ready_messages", .gauge, "Messages of a queue that wait for a worker.", { $0.ready }),
-            ("in_flight_messages", .gauge, "Messages of a queue that are with a worker.", { $0.inFlight }),
-            ("delayed_messages", .gauge, "Messages of a queue that wait for the end of a delay.", { $0.delayed }),
-            ("dead_letters_total", .counter, "Messages that a queue has sent to its dead-letter topic.", { $0.dead }),
-            ("lost_records_total", .counter, "Unsettled records of a queue that retention has deleted.", { $0.lost }),
-            ("open_dead_letters", .gauge, "Dead letters that were neither redriven nor discarded.", { $0.deadOpen }),
-            ("settled_messages", .gauge, "Messages that a queue has finished since its start.", { $0.settled }),
-            ("paused", .gauge, "1 while a queue is paused.", { $0.isPaused ? 1 : 0 }),
-            ("unattended", .gauge, "1 while a queue's messages wait without a worker.", { $0.isUnattended ? 1 : 0 }),
-        ]
-        for count in counts {
-            let name = "stormo_queue_\(count.name)"
-            out.begin(name, count.type, count.help)
-            for queue in queues {
-                if let value = count.value(queue) { out.sample(name, [("queue", queue.name)], value) }
-            }
-        }
-        let age = "stormo_queue_oldest_ready_age_seconds"
-        out.begin(age, .gauge, "Age of a queue's oldest ready message; 0 if none is ready.")
-        for queue in queues {
-            guard let ms = queue.ready == 0 ? 0 : queue.oldestReadyAgeMs else { continue }
-            out.sample(age, [("queue", queue.name)], Double(ms) / 1_000)
-        }
-        let unsettled = "stormo_queue_oldest_unsettled_age_seconds"
-        out.begin(unsettled, .gauge, "Age of a queue's oldest ready, in-flight or delayed message; 0 if it has none.")
-        for queue in queues {
-            if let ms = queue.oldestUnsettledAgeMs {
-                out.sample(unsettled, [("queue", queue.name)], Double(ms) / 1_000)
-            }
-        }
-        let used = "stormo_queue_retention_used_ratio"
-        out.begin(used, .gauge, "Share of its topic's retention that a queue's oldest waiting message has used.")
-        for queue in queues {
-            if let share = queue.retentionUsed { out.sample(used, [("queue", queue.name)], share) }
         }
     }
 

@@ -44,9 +44,12 @@ struct LockRoutes {
             try await WritePath(services).perform(request, for: call)
         }
         let wait = LongWait()
+        func release(_ outcome: LockOutcome) async {
+            if case .acquired(let lock, _) = outcome { await client.abandon(name, token: lock.token) }
+        }
         let outcome: LockOutcome
         do {
-            outcome = waitMs > 0 ? try await wait.run(for: call, in: services.context, acquire) : try await acquire()
+            outcome = waitMs > 0 ? try await wait.run(for: call, in: services.context, acquire, release: release) : try await acquire()
         } catch is CancellationError { throw wait.hasClientLeft ? Self.abandoned(name) : Problem(.closed) }
         switch outcome {
         case .held(let holder):
@@ -62,7 +65,7 @@ struct LockRoutes {
                 try? await terms.record(ttlMs, of: name, token: lock.token, replacing: nil)
             }
             guard !wait.hasClientLeft else {
-                await client.abandon(name, token: lock.token)
+                await release(outcome)
                 throw Self.abandoned(name)
             }
             return Self.granted(lock.token, expiryMs: lock.expiryMs, ttlMs: ttlMs, waitedMs: waitedMs)

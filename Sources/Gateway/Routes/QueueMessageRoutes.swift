@@ -86,13 +86,18 @@ struct QueueMessageRoutes {
             return Self.response(received)
         }
         let wait = LongWait()
-        received = try await wait.run(for: call, in: services.context) { [demand] in try await receiving(demand) }
-        if wait.hasClientLeft, !received.messages.isEmpty {
-            // If this fails, the messages come back at their deadline.
-            _ = try? await services.client.release(received.messages.map(\.receipt), in: received.queue)
+        received = try await wait.run(for: call, in: services.context, { [demand] in try await receiving(demand) }, release: release)
+        if wait.hasClientLeft {
+            await release(received)
             received.messages = []
         }
         return Self.response(received)
+    }
+
+    /// If this fails, the messages come back at their deadline.
+    private func release(_ received: Received) async {
+        guard !received.messages.isEmpty else { return }
+        _ = try? await services.client.release(received.messages.map(\.receipt), in: received.queue)
     }
 
     private static func response(_ received: Received) -> Response {

@@ -119,6 +119,7 @@ struct RecordRoutes {
             let fetched = try await place.fetch(from, waitMs: UInt32(min(leftMs, Int64(limits.watchPauseMs))))
             let isAtEnd = fetched.nextOffset == from
             if !fetched.records.isEmpty || (isAtEnd && (leftMs == 0 || services.isDraining)) {
+                try await call.authorizeAgain()
                 return page(fetched, limit)
             }
             // Compaction may have left nothing of what was fetched.

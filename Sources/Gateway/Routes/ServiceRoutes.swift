@@ -105,6 +105,7 @@ struct ServiceRoutes {
         let client = services.client
         let known = SideTask { try? await services.accounts.all() }
         let counted = SideTask { try? await client.workerCounts() }
+        let showsNames = SideTask { await call.mayGet("/stats") }
         let answers = try? await services.clusterView.value()
         let workers = await counted.value
         let tokenMs = await known.value?.accounts.remainingLifetimes(nowMs: client.timeOfDayMs).first?.ms
@@ -114,7 +115,7 @@ struct ServiceRoutes {
             client: client.statistics + Credentials.statistics(of: credentials) + ProcessStatistics.items,
             nodes: answers?.statistics ?? [],
             problems: answers.map { ClusterDiagnosis($0).problems } ?? [.gatewayCutOff], groups: answers?.groups,
-            queues: answers?.queues, workers: workers, backups: answers?.backups, tokenValidMs: tokenMs,
+            queues: answers?.queues, workers: workers, backups: answers?.backups, tokenValidMs: tokenMs, showsNames: await showsNames.value,
             applications: services.extensions.compactMap(\.metrics))
         return .text(text, type: "text/plain; version=0.0.4; charset=utf-8")
     }

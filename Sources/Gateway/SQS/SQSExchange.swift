@@ -66,6 +66,12 @@ final class SQSExchange: Sendable {
         state.withLock { ($0.lookup, $0.lookupMs) = (lookup, SystemClock.monotonicMs - startMs) }
     }
 
+    /// Throws unless the request's key still stands for the same identity.
+    func authorizeAgain(_ identity: Identity) async throws {
+        await lookUpAccounts()
+        guard try findSigner()?.identity == identity else { throw Problem.forbidden("the rights of \(identity.name) have changed") }
+    }
+
     private func findSigner() throws -> Signer? {
         let signature = try SignatureV4(authorization: headers.fields[.authorization])
         let directory = pipeline.authenticator.accounts
@@ -73,6 +79,7 @@ final class SQSExchange: Sendable {
         if signature.keyID.hasPrefix(AccessKey.idPrefix) {
             guard let known else { return nil }
             if let (identity, key, use) = known.holder(ofAccessKey: signature.keyID, nowMs: directory.nowMs()) {
+                guard !directory.isOutdated else { throw AccountDirectory.outdated }
                 // While a leap is on probation, this host's clock has its date, and a caller may have the one from before.
                 let leads = service.context.client.leads
                 let timeMs = service.context.client.clusterTimeMs

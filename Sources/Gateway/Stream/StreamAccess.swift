@@ -36,7 +36,7 @@ final class StreamAccesses: Sendable {
         let route: String
         let client: String?
         let grants: Grants?
-        let isLocal: Bool
+        let isTrusted: Bool?
         /// The headers and the ticket that prove the client.
         let secrets: [String?]
     }

@@ -148,6 +148,7 @@ struct VehicleRoutes {
             let slot = try gateway.waits.acquire(for: call)
             defer { slot.release() }
             mission = try await nextMission(id, waitMs: waitMs)
+            try await call.authorizeAgain()
         }
         return mission.map { .json($0) } ?? Response(status: .noContent)
     }

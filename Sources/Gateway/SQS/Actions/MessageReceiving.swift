@@ -71,10 +71,13 @@ struct MessageReceiving: Sendable {
         }
         guard waitMs > 0 else { return try await take() }
         let wait = LongWait()
-        let messages = try await wait.run(for: request.call, in: request.service.context, take)
-        guard wait.hasClientLeft, !messages.isEmpty else { return messages }
         // If this fails, the messages come back at their deadline.
-        _ = try? await client.release(messages.map(\.receipt), in: name)
+        func release(_ messages: [QueueMessage]) async {
+            if !messages.isEmpty { _ = try? await client.release(messages.map(\.receipt), in: name) }
+        }
+        let messages = try await wait.run(for: request.call, in: request.service.context, take, release: release)
+        guard wait.hasClientLeft else { return messages }
+        await release(messages)
         return []
     }
 

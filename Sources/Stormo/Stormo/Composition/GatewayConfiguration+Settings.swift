@@ -28,7 +28,9 @@ extension GatewayConfiguration {
             }
         }
         trustsHost = try settings.value(GatewaySettings.trustThisHost)
-        isDemo = ProcessInfo.processInfo.environment[InternalVariables.demo] != nil
+        let demo = ProcessInfo.processInfo.environment[InternalVariables.demo]
+        (isDemo, tokenPath) = (demo != nil, demo?.isEmpty == false ? demo : nil)
+        trustsOwnUser = isDemo && !settings.isGiven(GatewaySettings.trustThisHost.definition)
         auditTopic = try settings.optional(GatewaySettings.auditTopic)
         servesSQS = try settings.value(GatewaySettings.sqs)
         sqsPartitions = try settings.value(GatewaySettings.sqsPartitions)

@@ -18,11 +18,11 @@ enum GatewaySettings {
     static let adminPass = Setting.text(
         .gateway, "admin-pass", aliases: [EnvironmentAlias("ADMIN_PASS")], channels: .secret,
         "Password of admin-user, at least \(Accounts.passwordCharactersMin) characters. Without it there is no such user. While there are no users at all, a gateway "
-            + "on 127.0.0.1 gives everybody on this host the rights of an operator.")
+            + "on 127.0.0.1 gives the system user who runs it the rights of an operator.")
     static let trustThisHost = Setting.toggle(
         .gateway, "trust-this-host",
-        "A gateway on 127.0.0.1 gives everybody on this host the rights of an operator although the cluster has users, as `stormo "
-            + "up` does. Default: only while it has none.")
+        "A gateway on 127.0.0.1 gives everybody on this host the rights of an operator. Default: only the system user who runs it, "
+            + "under `stormo up` or while the cluster has no users.")
     static let auditTopic = Setting.text(
         .gateway, "audit-topic", bytesMax: 249,
         "Topic into which the audit log is copied: administrative calls with who made them, and what the nodes report. "

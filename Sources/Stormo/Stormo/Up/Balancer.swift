@@ -91,6 +91,7 @@ struct Balancer: Sendable {
 
             frontend http
                 bind 127.0.0.1:\(ports.first ?? 0)\(limits ?? "")
+                http-request add-header Stormo-Forwarded-Socket "%[src] %[src_port] %[dst] %[dst_port]"
                 http-request set-var(txn.is_sqs_receive) bool(true) if { req.hdr(X-Amz-Target) AmazonSQS.ReceiveMessage } || { req.hdr(Content-Type) -m beg application/x-www-form-urlencoded } { req.body_param(Action) -m str ReceiveMessage }
                 http-request disable-l7-retry if METH_POST !{ req.hdr(Idempotency-Key) -m found } !{ path_end /telemetry /mission /readings /mark_read /acknowledge /cancel /receive /ack /nack /extend /reject } !{ var(txn.is_sqs_receive) -m bool }
                 http-request disable-l7-retry if !METH_GET { req.hdr(If-Match) -m found } or !METH_GET { req.hdr(If-None-Match) -m found }

@@ -86,10 +86,7 @@ struct UpCommand: AsyncParsableCommand, ServiceCommand {
         }
         // The administrator is there to sign in; whoever only tries the cluster need not.
         let hasOwnAccount = settings.isGiven(GatewaySettings.adminPass.definition)
-        if !hasOwnAccount { environment[InternalVariables.demo] = "true" }
-        if !hasOwnAccount, !settings.isGiven(GatewaySettings.trustThisHost.definition) {
-            environment[GatewaySettings.trustThisHost.definition.variable] = "true"
-        }
+        if !hasOwnAccount { environment[InternalVariables.demo] = makesToken ? directory.adminTokenPath : "" }
         let trustedProxies = GatewaySettings.trustedProxies.definition.variable
         if balancer != nil, environment[trustedProxies] == nil { environment[trustedProxies] = "127.0.0.1" }
         let zoneLine = try applyZone(settings, in: directory, isNew: earlier == nil, to: &environment)

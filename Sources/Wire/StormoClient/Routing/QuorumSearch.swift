@@ -57,6 +57,9 @@ extension StormoClient {
     /// Whether a key's lack of a quorum would say nothing about other keys: the ring is large enough, and gossip calls most of it alive.
     package var isLackOfQuorumLocal: Bool { mayLoseKeysInPart && cluster?.isSeenAlone == false }
 
+    /// Whether a node answers, and its gossip calls more than half of the ring alive.
+    package var reachesMostNodes: Bool { reachesCluster && cluster?.isSeenAlone == false }
+
     /// Whether some keys can have a majority while others have none. A failed scan then says nothing about a single key.
     package var mayLoseKeysInPart: Bool { cluster?.ring.map { $0.members.count > $0.replicas } ?? false }
 }

@@ -82,10 +82,10 @@ package enum SystemKeys: String, CaseIterable, Sendable {
     package var onFullDisk: FullDiskRule {
         switch self {
         case .topic, .partition, .transactionsEnabled: .always
-        case .lock, .term, .queue, .queueData, .queueLease, .group, .groupMember, .timerPause, .restore, .backup:
+        case .lock, .term, .queue, .queueData, .queueLease, .group, .groupMember, .timerPause, .restore, .backup, .gateway:
             .withinAllowance
         case .slot, .outcome, .pendingOutcome: .forTransactions
-        case .response, .timer, .timerID, .scheduleRoom, .gateway, .deduplication: .deletionsOnly
+        case .response, .timer, .timerID, .scheduleRoom, .deduplication: .deletionsOnly
         }
     }
 
