@@ -213,7 +213,7 @@ let package = Package(
         library("Claims", "Shared/Claims", ["Wire", "JSON"]),
 
         // Gateway: the cluster as HTTP. It knows no application.
-        .systemLibrary(name: "CSocketOwner", path: "Sources/Gateway/CSocketOwner"),
+        .systemLibrary(name: "CSocketOwner", path: "Sources/Shared/CSocketOwner"),
         library(
             "Gateway", "Gateway",
             [

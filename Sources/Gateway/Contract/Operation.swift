@@ -104,7 +104,7 @@ package struct Operation: Sendable {
         case keepsAnswer
         /// The same, and the handler runs again after an attempt with an unknown outcome. It must not repeat what that has done.
         case isRepeatable
-        /// Like `isRepeatable`, for a deletion or a setting. A sole attempt also runs while the disks are full.
+        /// Like `isRepeatable`, for a deletion or a setting. Full disks take its claim.
         case setsState
         /// Like `isRepeatable`, and it runs while the disks are full.
         case takesLock

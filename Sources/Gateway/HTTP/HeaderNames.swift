@@ -11,6 +11,8 @@ extension HTTPField.Name {
     static let forwardedProto = known("X-Forwarded-Proto")
     static let frameOptions = known("X-Frame-Options")
     static let forwardedFor = known("X-Forwarded-For")
+    /// See ``ConnectionPeer/forwarded(by:)``.
+    static let forwardedSocket = known("Stormo-Forwarded-Socket")
     /// Names an order, so that sending it again makes no second one.
     package static let idempotencyKey = known("Idempotency-Key")
     /// Marks an answer that was given before.

@@ -19,7 +19,7 @@ struct IdempotentAnswers: Sendable {
 
     /// Runs `handler`, or returns the response of an earlier attempt.
     func answer(_ call: Call, key: String, _ handler: Handler) async throws -> Response {
-        let register = Self.register(of: key, call)
+        let register = try await register(of: key, call)
         let request = Self.request(of: call) + call.body
         var acquisition = ClaimAcquisition(
             ClaimTerms(
@@ -32,10 +32,12 @@ struct IdempotentAnswers: Sendable {
             switch acquisition.handle(input, at: client.hybridTime) {
             case .store(let claim, let condition):
                 do { input = try await store(claim, in: register, if: condition) } catch {
-                    guard runsUnclaimed(after: error), try await client.get(register) == nil else { throw error }
+                    // A lock names its request, so it needs no claim on a full disk: a repetition takes it over.
+                    guard kind == .takesLock, case .refused(.readOnly, _) = error, try await client.get(register) == nil
+                    else { throw error }
                     var call = call
                     call.idempotencyNumber = XXH64.hash(register.bytes + request) | 1
-                    if kind == .takesLock { call.resumption = Resumption(since: .zero) }
+                    call.resumption = Resumption(since: .zero)
                     return try await handler(call)
                 }
             case .read(let ms):
@@ -66,19 +68,12 @@ struct IdempotentAnswers: Sendable {
         }
     }
 
-    /// Whether the request runs although the disks have no room for its claim. A lock names its request, so a repetition takes it
-    /// over. Deletions and settings are the way out of a shortage.
-    private func runsUnclaimed(after error: ClientError) -> Bool {
-        switch (kind, error) {
-        case (.takesLock, .refused(.readOnly, _)): true
-        case (.setsState, .refused(.readOnly, _)), (.setsState, .overloaded): isSoleAttempt
-        default: false
-        }
-    }
-
-    /// Two users may choose the same key.
-    private static func register(of key: String, _ call: Call) -> Key {
-        Key.system("idempotent/\(scope(of: call.identity))/\(key)")
+    /// Two users may choose the same key. Full disks take the claim of a setting, unless its key is in use for another kind of request.
+    private func register(of key: String, _ call: Call) async throws(ClientError) -> Key {
+        let name = "\(Self.scope(of: call.identity))/\(key)"
+        let usual = SystemKeys.response.key(name)
+        guard kind == .setsState, try await client.get(usual) == nil else { return usual }
+        return SystemKeys.settingResponse.key(name)
     }
 
     /// Keeps one user's idempotency keys apart from those of others.

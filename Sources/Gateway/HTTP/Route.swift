@@ -58,6 +58,9 @@ package final class Route: Sendable {
     /// Whether a ``StreamTicket`` can take the place of a token.
     var takesTicket: Bool { isStream && queryNames.contains(StreamTicket.parameter) }
 
+    /// Whether it only shows how the cluster is, which operators need most while a gateway cannot check their accounts.
+    var showsClusterState: Bool { method == .get && ["/cluster", "/stats", "/nodes"].contains { path.hasPrefix($0) } }
+
     /// See ``Operation/check(_:)``. A valid query allocates nothing.
     func check(_ query: Query) throws(Problem) {
         if !query.hasOnly(queryNames) || query.repeated != nil { try operation?.check(query) }

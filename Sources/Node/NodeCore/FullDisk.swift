@@ -45,7 +45,9 @@ extension RegisterCoordinator {
         else { return nil }
         switch change {
         case .delete, .release: return nil
-        case .put, .acquire, .renew: if CoordinationAllowance.covers(key, in: context.store) { return nil }
+        case .put, .acquire, .renew:
+            if CoordinationAllowance.covers(key, in: context.store) { return nil }
+            if SystemKeys(key) == .settingResponse, context.store.acceptsDeletions { return nil }
         }
         if let reason = context.store.readOnlyReason, context.store.acceptsDeletions {
             return .failed(.readOnly, "\(context.identity.name) takes no writes: \(reason)")

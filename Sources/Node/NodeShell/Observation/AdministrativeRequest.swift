@@ -74,7 +74,7 @@ struct AdministrativeRequest {
         case .timer where key.bytes.starts(with: TimerKey.schedulePrefix):
             return Self(verb, "schedule '\(name(after: TimerKey.schedulePrefix))'")
         case .timer, .timerID: return role == .tool ? Self("change", "delayed records", recurs: true) : nil
-        case .outcome, .response:
+        case .outcome, .response, .settingResponse:
             return role == .tool && verb == "delete" ? Self(verb, "outcomes of idempotency keys", recurs: true) : nil
         case .restore: return Self(verb, "the mark of a restore", recurs: true)
         case .slot, .pendingOutcome, .transactionsEnabled, .lock, .term, .queueData, .queueLease, .groupMember,

@@ -4,7 +4,7 @@ package enum InternalVariables {
     package static let lifeline = "STORMO_LIFELINE"
     /// Set for the node of a cluster that a client package starts for one test. No other member can exist, so it searches for none.
     package static let throwaway = "STORMO_THROWAWAY"
-    /// Set for the children of a `stormo up` that makes the first administrator itself.
+    /// Set for the children of a `stormo up` that makes the first administrator itself: to the token's file, or else empty.
     package static let demo = "STORMO_DEMO"
     /// Set for the command of `stormo lock`: the lock's name.
     package static let lockName = "STORMO_LOCK_NAME"

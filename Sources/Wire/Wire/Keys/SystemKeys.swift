@@ -6,6 +6,8 @@ package enum SystemKeys: String, CaseIterable, Sendable {
     /// Clusters that ran 0.3.0 to 0.8.0 hold it. Nothing reads it.
     case transactionsEnabled = "txn-enabled"
     case response = "idempotent/"
+    /// The same for a deletion or a setting, which is the way out of a full disk.
+    case settingResponse = "idempotent-setting/"
     case lock = "lock/"
     case term = "term/"
     case queue = "queue/"
@@ -30,7 +32,7 @@ package enum SystemKeys: String, CaseIterable, Sendable {
         case always
         /// Small registers that keep work going. They may grow by a bounded amount.
         case withinAllowance
-        /// The registers of transactions that only delete or acknowledge. They have an allowance of their own.
+        /// The registers of transactions that only delete or acknowledge, and the claims of settings. They have an allowance of their own.
         case forTransactions
         case deletionsOnly
     }
@@ -84,7 +86,7 @@ package enum SystemKeys: String, CaseIterable, Sendable {
         case .topic, .partition, .transactionsEnabled: .always
         case .lock, .term, .queue, .queueData, .queueLease, .group, .groupMember, .timerPause, .restore, .backup, .gateway:
             .withinAllowance
-        case .slot, .outcome, .pendingOutcome: .forTransactions
+        case .slot, .outcome, .pendingOutcome, .settingResponse: .forTransactions
         case .response, .timer, .timerID, .scheduleRoom, .deduplication: .deletionsOnly
         }
     }
@@ -94,7 +96,7 @@ package enum SystemKeys: String, CaseIterable, Sendable {
         switch self {
         case .outcome, .queueData, .timerID, .timer: .copied
         case .slot, .queue, .group, .topic, .gateway: .rebuilt
-        case .pendingOutcome, .transactionsEnabled, .response, .lock, .term, .queueLease, .groupMember, .timerPause,
+        case .pendingOutcome, .transactionsEnabled, .response, .settingResponse, .lock, .term, .queueLease, .groupMember, .timerPause,
             .scheduleRoom, .restore, .partition, .deduplication, .backup:
             .omitted
         }
@@ -103,7 +105,7 @@ package enum SystemKeys: String, CaseIterable, Sendable {
     /// `LeftoverDrill` holds each family to it.
     package var end: End {
         switch self {
-        case .outcome, .response, .lock, .term, .queueLease, .groupMember, .deduplication: .expiry
+        case .outcome, .response, .settingResponse, .lock, .term, .queueLease, .groupMember, .deduplication: .expiry
         case .pendingOutcome, .queue, .queueData, .group, .timerID, .timer, .timerPause, .restore, .topic, .partition:
             .deletion
         case .slot, .transactionsEnabled, .scheduleRoom, .gateway, .backup: .constantRest
@@ -112,7 +114,7 @@ package enum SystemKeys: String, CaseIterable, Sendable {
 
     package var account: Account {
         switch self {
-        case .outcome, .pendingOutcome, .response: .outcomes
+        case .outcome, .pendingOutcome, .response, .settingResponse: .outcomes
         case .timer, .timerID, .scheduleRoom: .timers
         case .queue, .queueData, .queueLease, .deduplication: .queues
         case .slot, .transactionsEnabled, .lock, .term, .group, .groupMember, .timerPause, .restore, .topic, .partition,
