@@ -173,7 +173,7 @@ struct SavedBackup: Encodable, Sendable {
     let elapsedMs: UInt64?
     /// Of a salvage only: the directories that were read.
     var nodes: [SalvageReport.Node]?
-    /// The data that a salvage may lack, why a saved backup is not of one moment, or the damage in earlier ones.
+    /// The data that a salvage may lack, or the damage in earlier backups.
     var warnings: [String]?
 
     init(_ entry: BackupFolder.Entry, written: UInt64? = nil, elapsedMs: UInt64? = nil) {

@@ -8,9 +8,6 @@ import Wire
 import WireTransport
 
 /// Makes a backup of a running cluster.
-///
-/// Positions of groups are read first and the ends of logs last: so even in a `LiveSource` a position never lies beyond the
-/// records, and what keys say of records is in the logs.
 struct BackupRun: Sendable {
     /// Partitions that are read at the same time.
     private static let partitionsMax = 4

@@ -317,7 +317,10 @@ import Wire
             try await clients.publish(["done", "open", "beyond the restored log"])
             let receipts = try await clients.receive(3, through: clients.a, ackWaitMs: 100).map(\.receipt)
             try await clients.a.ack([receipts[0], receipts[2]], in: "q")
-            saved = try await QueueBackup.registers(of: clients.a)
+            let topics = Set(try await clients.a.topics().map(\.id))
+            saved = try await clients.a.scanAll(prefix: QueueBackup.keyPrefix.description).compactMap { item in
+                VersionedValue(item.cell).map { (item.key, QueueBackup.saved($0, of: item.key, topics: topics)) }
+            }
         }
         try await QueueClients.with(nil) { clients in
             for topic in ["jobs", "gone"] { _ = try await clients.a.topic(topic, creating: .init(partitions: 1)) }

@@ -25,28 +25,27 @@ struct BackupSave: Sendable {
                 "\(last.path) is dated in the future, so a restore takes it for the newest: move it to another directory"
             )
         }
-        var outcome: BackupAttempts.Outcome
+        var manifest: BackupManifest
         do {
-            outcome = try await progress.show("saving") {
+            manifest = try await progress.show("saving") {
                 try await BackupAttempts(
                     client: client, cluster: cluster, writer: writer, progress: progress
                 ).run()
             }
-            outcome.manifest.leads = client.leads
-            outcome.manifest.clusterId = id
+            manifest.leads = client.leads
+            manifest.clusterId = id
             let lineage = try await ClusterLineage.read(from: client)
-            outcome.manifest.restoredFrom = lineage.isEmpty ? nil : lineage
+            manifest.restoredFrom = lineage.isEmpty ? nil : lineage
             damage += try await progress.show("verifying") { try previous?.damageReport(in: folder) ?? [] }
-            if verifies { try await BackupFolder.Entry(name: name, path: path, manifest: outcome.manifest).verify() }
-            try folder.finish(name, outcome.manifest)
+            if verifies { try await BackupFolder.Entry(name: name, path: path, manifest: manifest).verify() }
+            try folder.finish(name, manifest)
         } catch {
             folder.abandon(name)
             throw error
         }
         let entry = try folder.entry(named: name)
         var report = SavedBackup(entry, written: writer.written, elapsedMs: progress.elapsedMs)
-        let warnings = [outcome.warning].compactMap(\.self) + damage
-        report.warnings = warnings.isEmpty ? nil : warnings
+        report.warnings = damage.isEmpty ? nil : damage
         for warning in damage { Console.warning(warning) }
         if let first = damage.first {
             try? await BackupStatus.record(damage: "\(ClientSession.person): \(first)", in: client)

@@ -31,9 +31,10 @@ enum SaveDecision: Equatable, Sendable {
         let owners = BackupOwners(save.folder.readableEntries())
         if hasData, !isBeingRestored, !owners.strangers(to: cluster).isEmpty {
             cluster.lineage = try await ClusterLineage.read(from: client)
-            let ancestors = try await LiveSource(client: client).topics().flatMap {
-                $0.register.origin?.ancestors ?? []
-            }
+            let topics = try await BackupRetry.run { try await client.topics() }
+            let ancestors = try await pipelined(topics, inFlightMax: 64) { topic in
+                try await BackupRetry.run { try await client.origin(of: topic) }?.ancestors ?? []
+            }.joined()
             cluster.ancestorTopics = Set(ancestors.map { "\($0.id)" })
         }
         return SaveDecision(

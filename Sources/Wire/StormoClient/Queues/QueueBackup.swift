@@ -6,16 +6,6 @@ package enum QueueBackup {
     /// The prefix of all registers of queues.
     package static let keyPrefix = QueueKey.prefix
 
-    /// Returns the registers to save. Call it before the logs are read, so that no position lies beyond the saved records.
-    package static func registers(of client: StormoClient) async throws(ClientError) -> [(Key, VersionedValue)] {
-        let items = try await client.scanAll(prefix: keyPrefix.description, max: .max)
-        guard !items.isEmpty else { return [] }
-        let topics = Set(try await client.topics().map(\.id))
-        return items.compactMap { item in
-            VersionedValue(item.cell).map { (item.key, saved($0, of: item.key, topics: topics)) }
-        }
-    }
-
     /// Returns the value to save for a key under `keyPrefix`, given the ids of the saved topics. A queue whose topic was deleted is
     /// marked, so that a restore does not attach it to a later topic of the same name.
     package static func saved(_ value: VersionedValue, of key: Key, topics: Set<TopicID>) -> VersionedValue {

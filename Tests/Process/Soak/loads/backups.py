@@ -47,10 +47,10 @@ class Backups(Load):
         self._events_before = contents(events)
         self._newest_event = max((record.timestamp for record in events), default=None)
         is_disturbed = self.run.is_disturbed
-        report = await self.run.cluster.command("backup", "save", self._newest, "-o", "json")
+        await self.run.cluster.command("backup", "save", self._newest, "-o", "json")
         self._count += 1
         # The whole restore prefers a backup that met a fault.
-        if self._events_before and "not of one moment" not in report and (is_disturbed or not self._kept.exists()):
+        if self._events_before and (is_disturbed or not self._kept.exists()):
             shutil.rmtree(self._kept, ignore_errors=True)
             shutil.copytree(self._newest, self._kept)
 
