@@ -15,8 +15,11 @@ extension Schema {
         .closed([.required("lock", .text(1...StormoClient.lockNameBytesMax)), Operation.fencingToken]),
     ]).named("TransactionCheck")
 
+    private static let keepsExpiry = Member.optional(
+        "keep_ttl", .flag, "True keeps the expiry of an existing value. `ttl` then applies only if this creates the key.")
+
     private static let write = either(
-        values.map { .closed([key, $0, timeToLive]) } + [
+        values.map { .closed([key, $0, timeToLive, keepsExpiry]) } + [
             .closed([
                 key, .required("increment", .whole(.min ... .max), "A key that does not exist counts as 0."),
                 .optional("min", .whole(.min ... .max), "A lower result refuses the transaction."),

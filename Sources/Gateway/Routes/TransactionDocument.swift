@@ -192,8 +192,10 @@ extension FieldReader {
         }
         let ttlMs = has("ttl") ? seconds("ttl", msRange: WireLimits.ttlMsRange) : nil
         guard has("increment") else {
-            refuseOthers(than: ["key", "value", "value_base64", "increment", "delete", "ttl"])
-            return .put(key, storedValue("value", of: body), ttlMs: ttlMs)
+            refuseOthers(than: ["key", "value", "value_base64", "increment", "delete", "ttl", "keep_ttl"])
+            let value = storedValue("value", of: body)
+            let keepsExpiry = has("keep_ttl") && flag("keep_ttl") == true
+            return keepsExpiry ? .replace(key, value, ttlMs: ttlMs) : .put(key, value, ttlMs: ttlMs)
         }
         refuseOthers(than: ["key", "increment", "min", "ttl"])
         let min = has("min") ? integer("min") : nil

@@ -102,6 +102,8 @@ import Wire
             "recordBytesMax": 0...UInt64(WireLimits.recordBytesMax),
             "batchBytesMax": 0...UInt64(WireLimits.batchBytesMax),
             "sparseBatchBytesMax": 0...UInt64(WireLimits.sparseBatchBytesMax),
+            "storedRecordBytesMax": 0...UInt64(WireLimits.storedRecordBytesMax),
+            "storedHeadersMax": 0...UInt64(WireLimits.storedHeadersMax),
             "recordHeadersMax": 0...UInt64(WireLimits.recordHeadersMax),
             "ringMembersMax": 0...UInt64(WireLimits.ringMembersMax),
             "ringAcceptorsMax": 0...UInt64(WireLimits.ringAcceptorsMax),

@@ -174,18 +174,18 @@ import Wire
         }
         let overhead = 18
         let largest = Record(
-            key: nil, value: [UInt8](repeating: 1, count: WireLimits.recordBytesMax - overhead), timestampMs: 0)
-        #expect(largest.encodedCount == WireLimits.recordBytesMax)
+            key: nil, value: [UInt8](repeating: 1, count: WireLimits.storedRecordBytesMax - overhead), timestampMs: 0)
+        #expect(largest.encodedCount == WireLimits.storedRecordBytesMax)
         #expect(refusal([largest]) == nil)
         var over = largest
         over.value.append(1)
         #expect(
             refusal([over])
-                == .overLimit(field: "record", found: WireLimits.recordBytesMax + 1, max: WireLimits.recordBytesMax))
+                == .overLimit(field: "record", found: WireLimits.storedRecordBytesMax + 1, max: WireLimits.storedRecordBytesMax))
         #expect(refusal([largest, largest, largest, largest]) == nil)
         #expect(
             refusal([largest, largest, largest, largest, records[1]])
-                == .overLimit(field: "batch", found: 4 * WireLimits.recordBytesMax + 18, max: WireLimits.batchBytesMax))
+                == .overLimit(field: "batch", found: 4 * WireLimits.storedRecordBytesMax + 18, max: WireLimits.batchBytesMax))
         #expect(refusal([]) == .invalid(field: "records", found: "none", expected: "at least 1"))
         let header = Record.Header(name: "n", value: [])
         #expect(

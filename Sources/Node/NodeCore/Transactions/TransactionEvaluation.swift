@@ -60,6 +60,7 @@ struct TransactionEvaluation {
         switch write.kind {
         // A retry computes another time from its delay, and learns the first one from the stored outcome.
         case .put: if write.key.isSystem { number = TimerKey.dueMs(of: write.key) }
+        case .replace: if held.value != nil { expiryMs = held.endMs }
         case .delete: (content, expiryMs) = (.tombstone, nil)
         case .increment:
             guard let start = held.value.map(Int64.init(counter:)) ?? 0 else { return refuse(.notAnInteger, at: index) }

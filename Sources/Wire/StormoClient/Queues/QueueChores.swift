@@ -40,7 +40,9 @@ struct QueueChores {
                     copies[index].isIncomplete = true
                     continue
                 }
-                values.append((.copy(offset: offset, expiryMs: copy.expiryMs), QueueCopy.encode(record)))
+                // A queue may read another's dead letters, and the largest of those fit into a value only without their origin.
+                let fitting = record.encodedCount > WireLimits.recordBytesMax ? DeadLetter.original(of: record) : record
+                values.append((.copy(offset: offset, expiryMs: copy.expiryMs), QueueCopy.encode(fitting)))
                 if values.count == QueueLimits.requestsAtOnceMax {
                     try await partition.store(exchange(&values, with: []))
                 }
@@ -84,20 +86,11 @@ struct QueueChores {
         return losses + [QueueCommand.settle(.letterPublished, found.map(\.delivery))]
     }
 
-    /// A record near the size limit loses the reason, and then the other headers of a dead letter, but none of its content.
     private func record(of letter: QueueLetter, _ original: Record) -> Record {
         let position = RecordPosition(partition: partition.index, offset: letter.delivery.offset)
-        for reason in [letter.reason, ""] {
-            let record = DeadLetter(
-                topic: partition.definition.topic, position: position, group: partition.name, attempts: letter.attempts,
-                reason: reason
-            ).record(of: original)
-            if record.encodedCount <= WireLimits.recordBytesMax {
-                return DeadLetter.adding(partition.definition.topicID, to: record)
-            }
-        }
-        partition.client.router.engine.logger.warning(
-            "the dead letter of message \(position.messageID) of queue '\(partition.name)' has no room for its origin")
-        return original
+        let origin = DeadLetter(
+            topic: partition.definition.topic, position: position, group: partition.name, attempts: letter.attempts,
+            reason: letter.reason)
+        return DeadLetter.adding(partition.definition.topicID, to: origin.record(of: original))
     }
 }

@@ -44,25 +44,13 @@ public struct DeadLetter: Sendable, Hashable {
 
     /// The record that is published to the dead letters' topic: for a reader that knows by itself what it cannot handle.
     public func record(of original: Record) -> Record {
-        let original = Self.original(of: original)
-        let record = record(of: original, reason: reason)
-        if record.headers.count == Self.names.count + original.headers.count { return record }
-        return self.record(of: original, reason: "(the last headers did not fit) " + reason)
-    }
-
-    private func record(of original: Record, reason: String) -> Record {
         let values = [
             topic, "\(position.partition)", "\(position.offset)", group, "\(attempts)",
             String(decoding: Array(reason.utf8.prefix(Self.reasonBytesMax)), as: UTF8.self),
         ]
         let own = zip(Self.names, values).map { Record.Header(name: $0, value: Array($1.utf8)) }
-        // Its own come first: what does not fit is cut from the end.
-        var record = original
-        record.headers = Array((own + original.headers).prefix(WireLimits.recordHeadersMax))
-        // The reason makes the record longer than the original, which may have had the full length.
-        while record.encodedCount > WireLimits.recordBytesMax, record.headers.count > Self.names.count {
-            record.headers.removeLast()
-        }
+        var record = Self.original(of: original)
+        record.headers = own + record.headers
         return record
     }
 
@@ -82,12 +70,12 @@ public struct DeadLetter: Sendable, Hashable {
             attempts: attempts, reason: values[5] ?? "")
     }
 
-    /// Adds the id of the origin's topic to a dead letter, unless that would displace anything.
+    /// Adds the id of the origin's topic to a dead letter.
     static func adding(_ topic: TopicID?, to letter: Record) -> Record {
-        guard let topic, letter.headers.count < WireLimits.recordHeadersMax else { return letter }
+        guard let topic else { return letter }
         var marked = letter
         marked.headers.append(Record.Header(name: topicIDName, value: Array(Hex.fixed(topic.rawValue).utf8)))
-        return marked.encodedCount <= WireLimits.recordBytesMax ? marked : letter
+        return marked
     }
 
     static func topicID(of letter: Record) -> TopicID? {

@@ -152,7 +152,14 @@ final class Publisher: Sendable {
         throw .overloaded("\(ClientLimits.publishBytesMax) bytes of records wait to be published already")
     }
 
+    /// The headers of a dead letter do not count, as far as a batch has room for them.
     static func check(_ record: Record) throws(ClientError) {
+        if record.encodedCount > WireLimits.recordBytesMax || record.headers.count > WireLimits.recordHeadersMax,
+            record.encodedCount <= WireLimits.storedRecordBytesMax, record.headers.count <= WireLimits.storedHeadersMax,
+            DeadLetter(record) != nil
+        {
+            return try check(DeadLetter.original(of: record))
+        }
         guard record.encodedCount <= WireLimits.recordBytesMax else {
             throw .refused(
                 .invalid,

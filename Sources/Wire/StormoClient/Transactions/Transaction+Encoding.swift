@@ -20,6 +20,7 @@ extension Transaction.Write {
     var encoded: Transact.Write {
         switch self {
         case .put(let key, let value, let ttlMs): .init(key: key, kind: .put, value: value, ttlMs: ttlMs)
+        case .replace(let key, let value, let ttlMs): .init(key: key, kind: .replace, value: value, ttlMs: ttlMs)
         case .delete(let key): .init(key: key, kind: .delete)
         case .increment(let key, let amount, let min, let ttlMs):
             .init(

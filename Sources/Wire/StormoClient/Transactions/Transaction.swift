@@ -17,6 +17,8 @@ public struct Transaction: Hashable, Sendable {
     /// A change of one key. A transaction writes each key once.
     public enum Write: Hashable, Sendable {
         case put(Key, [UInt8], ttlMs: UInt64? = nil)
+        /// A put that keeps the expiry of an existing value. `ttlMs` applies only if this creates the key.
+        case replace(Key, [UInt8], ttlMs: UInt64? = nil)
         case delete(Key)
         /// Refuses the transaction if the result is below `min`. `ttlMs` applies only if this creates the key.
         case increment(Key, by: Int64, min: Int64? = nil, ttlMs: UInt64? = nil)

@@ -20,6 +20,10 @@ public enum WireLimits {
     public static let sparseBatchBytesMax = 5 << 20
     /// Headers of one record.
     public static let recordHeadersMax = 64
+    /// A stored record, in bytes. A dead letter adds its own headers to the largest record.
+    package static let storedRecordBytesMax = recordBytesMax + 4_096
+    /// Headers of a stored record.
+    package static let storedHeadersMax = recordHeadersMax + 7
     /// Members of a ring: a coordinator keeps one bit for each in a machine word.
     public static let ringMembersMax = 64
     /// Members that decide the next ring: five take two failures, more only make a decision slower.

@@ -79,8 +79,8 @@ extension ByteReader {
         let key = keyCount == .max ? nil : try part("record key", count: keyCount)
         let value = try part("record value", count: try integer("record value"))
         let headerCount: UInt16 = try integer("header count")
-        guard headerCount <= WireLimits.recordHeadersMax else {
-            throw .overLimit(field: "headers of a record", found: Int(headerCount), max: WireLimits.recordHeadersMax)
+        guard headerCount <= WireLimits.storedHeadersMax else {
+            throw .overLimit(field: "headers of a record", found: Int(headerCount), max: WireLimits.storedHeadersMax)
         }
         for _ in 0..<headerCount {
             let name = try text("header name")
@@ -90,8 +90,8 @@ extension ByteReader {
     }
 
     private mutating func part(_ field: StaticString, count: UInt32) throws(WireError) -> UnsafeRawBufferPointer {
-        guard count <= WireLimits.recordBytesMax else {
-            throw .overLimit(field: "\(field)", found: Int(count), max: WireLimits.recordBytesMax)
+        guard count <= WireLimits.storedRecordBytesMax else {
+            throw .overLimit(field: "\(field)", found: Int(count), max: WireLimits.storedRecordBytesMax)
         }
         return try view(field, count: Int(count))
     }

@@ -55,12 +55,12 @@ public struct RecordBatch: Hashable, Sendable {
         var latest: UInt64 = 0
         for record in records {
             let bytes = record.encodedCount
-            guard bytes <= WireLimits.recordBytesMax else {
-                throw .overLimit(field: "record", found: bytes, max: WireLimits.recordBytesMax)
+            guard bytes <= WireLimits.storedRecordBytesMax else {
+                throw .overLimit(field: "record", found: bytes, max: WireLimits.storedRecordBytesMax)
             }
-            guard record.headers.count <= WireLimits.recordHeadersMax else {
+            guard record.headers.count <= WireLimits.storedHeadersMax else {
                 throw .overLimit(
-                    field: "headers of a record", found: record.headers.count, max: WireLimits.recordHeadersMax)
+                    field: "headers of a record", found: record.headers.count, max: WireLimits.storedHeadersMax)
             }
             for header in record.headers where header.name.utf8.count > WireLimits.nameBytesMax {
                 throw .overLimit(field: "header name", found: header.name.utf8.count, max: WireLimits.nameBytesMax)

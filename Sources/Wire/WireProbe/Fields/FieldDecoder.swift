@@ -196,8 +196,8 @@ struct FieldDecoder {
             if key != UInt32.max { try blob("key", Int(key), &reader, inner) }
             try blob("value", Int(try reader.number(width: 4, "value")), &reader, inner)
             let headers = try reader.number(width: 2, "headers")
-            guard headers <= WireLimits.recordHeadersMax else {
-                throw .overLimit(field: "headers", found: Int(headers), max: WireLimits.recordHeadersMax)
+            guard headers <= WireLimits.storedHeadersMax else {
+                throw .overLimit(field: "headers", found: Int(headers), max: WireLimits.storedHeadersMax)
             }
             for _ in 0..<headers { try structure(table.recordHeader, &reader, inner) }
         }
