@@ -194,7 +194,7 @@ extension FieldReader {
         guard has("increment") else {
             refuseOthers(than: ["key", "value", "value_base64", "increment", "delete", "ttl", "keep_ttl"])
             let value = storedValue("value", of: body)
-            let keepsExpiry = has("keep_ttl") && flag("keep_ttl") == true
+            let keepsExpiry = object["keep_ttl"] != .bool(false) && isSet("keep_ttl")
             return keepsExpiry ? .replace(key, value, ttlMs: ttlMs) : .put(key, value, ttlMs: ttlMs)
         }
         refuseOthers(than: ["key", "increment", "min", "ttl"])

@@ -13,7 +13,7 @@ extension RequestHead {
             tokens: TokenService(lifetimeSeconds: 1, rememberedMax: 1, maxAgeMs: 0, store: SessionsInMemory()))
         var parsed = HTTPRequestHead(version: .http1_1, method: method, uri: target, headers: headers)
         parsed.headers.add(name: "Host", value: "a")
-        try self.init(parsed, authenticator: authenticator)
+        try self.init(parsed, authenticator: authenticator, peer: ConnectionPeer(from: nil, to: nil))
     }
 }
 

@@ -157,15 +157,19 @@ import Wire
         }
     }
 
-    @Test func `a record of the largest size becomes a dead letter whole`() async throws {
+    @Test func `a record of the largest size becomes a dead letter whole, and is redriven`() async throws {
         try await QueueClients.with { clients in
-            var record = Record(key: nil, value: [], timestampMs: 1)
+            let headers = (0..<WireLimits.recordHeadersMax).map { Record.Header(name: "h\($0)", value: [1]) }
+            var record = Record(key: nil, value: [], headers: headers, timestampMs: 1)
             record.value = Array(repeating: 7, count: WireLimits.recordBytesMax - record.encodedCount)
             try await clients.a.publish("jobs", [record])
             let receipts = try await clients.receive(1, through: clients.a).map(\.receipt)
             try await clients.b.reject(receipts, in: "q", reason: "large")
-            let isWhole = try await clients.deadLetters() == [record]
+            let isWhole = try await clients.deadLetters().map(DeadLetter.original) == [record]
             #expect(isWhole)
+            _ = try await clients.a.redrive(.all, in: "q")
+            let isRedriven = try await clients.receive(1, through: clients.a).map(\.record) == [record]
+            #expect(isRedriven)
         }
     }
 

@@ -76,13 +76,11 @@ import Wire
             topic: "t", position: RecordPosition(partition: 1, offset: 2), group: "g", attempts: 3,
             reason: String(repeating: "è", count: 10_000))
         let record = letter.record(of: original)
-        #expect(record.headers.count == 64 && record.encodedCount <= WireLimits.recordBytesMax)
+        #expect(record.headers.count == 70 && record.encodedCount <= WireLimits.recordBytesMax)
         let again = try #require(DeadLetter(record))
-        #expect(again.position == letter.position && again.reason.utf8.count <= 1_030)
-        #expect(DeadLetter.original(of: record).headers == Array(headers.prefix(58)))
-        #expect(DeadLetter(original) == nil)
-        #expect(again.reason.hasPrefix("(the last headers did not fit) è"))
-        #expect(DeadLetter(letter.record(of: record))?.reason.first == "è")
+        #expect(again.position == letter.position && again.reason.utf8.count <= 1_030 && again.reason.first == "è")
+        #expect(DeadLetter.original(of: record) == original && DeadLetter(original) == nil)
+        #expect(letter.record(of: record) == record)
     }
 
     /// A second member gets half of the partitions while the first goes on with the others; when it leaves, they return.

@@ -153,7 +153,7 @@ export async function compareAndSet(
 /**
  * Atomically replaces a key's value by `change(value)`, and returns the new value. A missing key counts as `default`, or null.
  * `change` runs again whenever another client wrote first, so it must have no side effects. Throws Conflict if that goes on for
- * most of the timeout.
+ * most of the timeout. The key keeps its expiry unless `ttl` is given.
  */
 export async function update<T = Value>(
   this: Connected,
@@ -167,7 +167,8 @@ export async function update<T = Value>(
     const entry = await get.call({ session }, key);
     const value = await session.callApplication(() => change(entry ? entry.value : structuredClone(options.default ?? null)));
     try {
-      await replace(session, { put: key, value, ttl: options.ttl, ifVersion: entry?.version, ifAbsent: !entry }, deadline);
+      const write = { put: key, value, ttl: options.ttl, ifVersion: entry?.version, ifAbsent: !entry };
+      await replace(session, write, deadline, (options.ttl ?? null) === null ? entry?.expiresAt ?? undefined : undefined);
       return value;
     } catch (error) {
       const mayRepeat = isRefusal(error, "transaction_refused") || (isRefusal(error, "precondition_failed") && now() < deadline);
@@ -182,9 +183,9 @@ function isObstacle(error: unknown): boolean {
 }
 
 /** Prefers a transaction, whose outcome is known even if its gateway dies. A conditional put reports any lasting error. */
-async function replace(session: Session, write: Put, deadline: number): Promise<void> {
+async function replace(session: Session, write: Put, deadline: number, keptExpiry?: Date): Promise<void> {
   const check = write.ifAbsent ? { key: write.put, absent: true } : { key: write.put, version: write.ifVersion };
-  const body = { checks: [check], writes: [writeDocument(write)] };
+  const body = { checks: [check], writes: [{ ...writeDocument(write), keep_ttl: keptExpiry && true }] };
   try {
     await session.call("POST", "/txn", "keyed", { body, givesUpOn: TRANSACTION_OBSTACLES });
     return;
@@ -192,7 +193,9 @@ async function replace(session: Session, write: Put, deadline: number): Promise<
     const isOutdated = isRefusal(error, "transaction_refused") && now() < deadline;
     if (isOutdated || !(error instanceof Refused || isObstacle(error))) throw error;
   }
-  await put.call({ session }, write.put, write.value, write);
+  if (!keptExpiry) return void await put.call({ session }, write.put, write.value, write);
+  const kept = { ...valueMember(write.value), expires_at: keptExpiry.toISOString() };
+  await session.call("PUT", `/kv/${segment(write.put)}`, "keyed", { body: kept, headers: conditionHeaders(write) });
 }
 
 /** Adds to a 64-bit integer and returns the sum, as a bigint beyond 2^53. A missing key counts as 0; only then does `ttl` apply. */

@@ -1,4 +1,5 @@
 public import Wire
+import WireTransport
 
 /// Keys as programs use them: ``StormoClient``, or a stand-in of tests.
 public protocol KeyStore: Sendable {
@@ -8,11 +9,13 @@ public protocol KeyStore: Sendable {
     func compareAndSet(
         _ key: Key, _ value: [UInt8], if condition: Condition, ttlMs: UInt64?
     ) async throws(ClientError) -> WriteAnswer
+    /// Sets a key that still has the version of `present`, and keeps its expiry. A refused answer carries what is there.
+    func replaceKeepingExpiry(_ key: Key, with value: [UInt8], of present: VersionedValue) async throws(ClientError) -> WriteAnswer
 }
 
 /// What is to become of a key.
 public enum KeyChange: Hashable, Sendable {
-    /// It gets this value, which expires after `ttlMs` milliseconds; nil for never.
+    /// It gets this value, which expires after `ttlMs` milliseconds. With nil the key keeps its expiry.
     case set([UInt8], ttlMs: UInt64? = nil)
     /// It stays as it is.
     case keep
@@ -48,8 +51,13 @@ extension KeyStore {
             guard case .set(let value, let ttlMs) = change(present) else {
                 return KeyUpdate(value: present, isChanged: false)
             }
-            let (answer, doubt) = try await repeatUntilAnswered(
-                key, value, if: present.map { .version($0.version) } ?? .absent, ttlMs: ttlMs, attemptsMax: 8)
+            let (answer, doubt): (WriteAnswer, ClientError?)
+            if ttlMs == nil, let present, present.expiryMs != nil {
+                (answer, doubt) = (try await replaceKeepingExpiry(key, with: value, of: present), nil)
+            } else {
+                (answer, doubt) = try await repeatUntilAnswered(
+                    key, value, if: present.map { .version($0.version) } ?? .absent, ttlMs: ttlMs, attemptsMax: 8)
+            }
             if answer.applied {
                 guard let version = answer.version else {
                     return KeyUpdate(value: try await get(key, consistency: .quorum), isChanged: true)
@@ -71,6 +79,17 @@ extension KeyStore {
         _ key: Key, with value: [UInt8], if condition: Condition, ttlMs: UInt64? = nil, attemptsMax: Int = 8
     ) async throws(ClientError) -> WriteAnswer {
         try await repeatUntilAnswered(key, value, if: condition, ttlMs: ttlMs, attemptsMax: attemptsMax).answer
+    }
+
+    /// Without transactions, the key gets its remaining time again.
+    public func replaceKeepingExpiry(_ key: Key, with value: [UInt8], of present: VersionedValue) async throws(ClientError) -> WriteAnswer {
+        try await replace(key, with: value, of: present, nowMs: SystemClock.wallMs)
+    }
+
+    fileprivate func replace(_ key: Key, with value: [UInt8], of present: VersionedValue, nowMs: UInt64) async throws(ClientError) -> WriteAnswer {
+        let range = WireLimits.ttlMsRange
+        let ttlMs = present.expiryMs.map { min(max($0 - min($0, nowMs), range.lowerBound), range.upperBound) }
+        return try await replace(key, with: value, if: .version(present.version), ttlMs: ttlMs)
     }
 
     /// `doubt` is the error of an attempt whose answer was lost.
@@ -98,4 +117,17 @@ extension KeyStore {
     }
 }
 
-extension StormoClient: KeyStore {}
+extension StormoClient: KeyStore {
+    /// Only a transaction keeps the expiry exactly, but it takes neither system keys nor the largest values.
+    public func replaceKeepingExpiry(_ key: Key, with value: [UInt8], of present: VersionedValue) async throws(ClientError) -> WriteAnswer {
+        guard !key.isSystem, value.count <= WireLimits.valueBytesMax / 2 else {
+            return try await replace(key, with: value, of: present, nowMs: timeOfDayMs)
+        }
+        let transaction = Transaction(checks: [.version(key, present.version)], writes: [.replace(key, value)])
+        let result = try await transact(transaction, idempotencyKey: Self.randomIdempotencyKey())
+        guard result.failures.isEmpty, let write = result.writes.first else {
+            return WriteAnswer(applied: false, version: nil, expiryMs: nil, current: try await cell(of: key))
+        }
+        return WriteAnswer(applied: true, version: write.version, expiryMs: write.expiryMs, current: nil)
+    }
+}

@@ -15,6 +15,8 @@ extension Transact {
         case put = 1
         case delete = 2
         case increment = 3
+        /// A put that keeps the expiry of an existing value.
+        case replace = 4
     }
 
     /// What the keys of stored outcomes begin with.

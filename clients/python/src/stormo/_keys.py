@@ -208,8 +208,8 @@ def update(
     """Atomically replaces a key's value by `change(value)`, and returns the new value.
 
     `change` gets `default` if the key does not exist. It runs again whenever another client wrote first, so it must
-    have no side effects. Raises Conflict if that goes on for most of the timeout. As with `put`, the key expires only
-    if `ttl` is given. Stored bytes that are valid JSON reach `change` decoded; for binary values use `transact_with`.
+    have no side effects. Raises Conflict if that goes on for most of the timeout. The key keeps its expiry unless
+    `ttl` is given. Stored bytes that are valid JSON reach `change` decoded; for binary values use `transact_with`.
     """
     session = session.limited(session.timeout if timeout is None else timeout)
     deadline = session.runtime.now() + session.timeout * CONFLICTS_SHARE
@@ -229,7 +229,9 @@ def update(
 def _replace(session: Session, key: str, entry: Entry | None, value: object, ttl: float | None, deadline: float) -> Plan[None]:
     """Prefers a transaction, whose outcome is known even if its gateway dies. A conditional put reports any lasting error."""
     check = {"key": key, "version": entry.version} if entry else {"key": key, "absent": True}
-    body = {"checks": [check], "writes": [{"key": key, **value_member(value), **present(ttl=ttl)}]}
+    expires_at = entry.expires_at if entry and ttl is None else None
+    write = {"key": key, **value_member(value), **present(ttl=ttl, keep_ttl=True if expires_at else None)}
+    body = {"checks": [check], "writes": [write]}
     try:
         yield from session.call(Request("POST", "/txn", Safety.KEYED, body, gives_up_on=TRANSACTION_OBSTACLES))
         return
@@ -239,6 +241,10 @@ def _replace(session: Session, key: str, entry: Entry | None, value: object, ttl
     except Unavailable as error:
         if error.code not in TRANSACTION_OBSTACLES:
             raise
+    if entry and expires_at:
+        kept = {**value_member(value), "expires_at": expires_at.isoformat()}
+        yield from session.call(Request("PUT", _path(key), Safety.KEYED, kept, headers=_condition(entry.version)))
+        return
     yield from put(session, key, value, ttl=ttl, if_version=entry.version if entry else None, if_absent=not entry)
 
 
