@@ -29,7 +29,7 @@ SHAPES = {
     "orphan": '(timeout 1h bash "$1" &); sleep 12',
     "left behind": 'timeout 1h bash "$1" & until [ -e ready ]; do sleep 0.05; done',
 }
-DAEMON = "setsid sh -c 'echo $$ > daemon; exec sleep 300' 9>&- & until [ -s daemon ]; do sleep 0.05; done"
+DAEMON = "setsid --fork sh -c 'echo $$ > daemon; exec sleep 300' 9>&-; until [ -s daemon ]; do sleep 0.05; done"
 SIGNALS = {
     "stormo": [signal.SIGTERM, signal.SIGINT, signal.SIGHUP, signal.SIGKILL, signal.SIGSTOP],
     "group of stormo": [signal.SIGTERM, signal.SIGINT, signal.SIGKILL],

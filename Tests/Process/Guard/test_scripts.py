@@ -65,6 +65,20 @@ def test_what_a_script_leaves_behind_may_end_by_itself(scene, kind):
     assert (scene.text("log"), scene.text()) == ("last\n", "")
 
 
+@pytest.mark.parametrize("ending", [signal.SIGTERM, signal.SIGKILL])
+@pytest.mark.parametrize("wrapper", ["setsid --fork --wait sh", "su -s /bin/sh nobody"])
+def test_a_pipeline_in_the_session_of_a_waiting_parent_ends_with_its_lock(scene, wrapper, ending):
+    if wrapper.startswith("su") and os.geteuid():
+        pytest.skip("su needs root")
+    process = scene.start(*scene.holder("lock"), *wrapper.split(), "-c", "sleep 900 | cat; true")
+    eventually("the pipeline runs", lambda: scene.processes("sleep") and scene.processes("cat"))
+    process.send_signal(ending)
+    process.wait(PATIENCE_SECONDS)
+    if ending == signal.SIGKILL:
+        eventually("the guard has ended", lambda: not scene.processes())
+    assert not scene.processes("sleep") and not scene.processes("cat")
+
+
 def test_a_thousand_leftovers_are_stopped_and_reported(scene):
     script = "set -m; for _ in $(seq 1000); do sleep 900 & done; exit 7"
     assert scene.start(*scene.holder("lock"), "bash", "-c", script).wait(PATIENCE_SECONDS) == 7

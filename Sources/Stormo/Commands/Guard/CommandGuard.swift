@@ -122,14 +122,16 @@ package struct CommandGuard {
     /// Without a usable `/proc`, only the command's own group is known.
     private mutating func hasLeftovers() -> Bool {
         if lastFound?.isAnyLeft == true { return true }
-        lastFound = Descendants.find()
+        search()
         return lastFound.map { !$0.ids.isEmpty } ?? (group != nil)
     }
 
     private mutating func feed(_ input: GuardCore.Input) {
         for output in core.handle(input, nowMs: SystemClock.monotonicMs) {
             switch output {
-            case .signalGroup(let number): if let group { kill(-group, number) }
+            case .signalGroup(let number):
+                if [SIGHUP, SIGINT, SIGQUIT, SIGTERM].contains(number) { search() }
+                if let group { kill(-group, number) }
             case .terminateAll(let sparesGroup):
                 signalAll([SIGTERM, SIGCONT], ownGroup: sparesGroup ? [SIGCONT] : [SIGTERM, SIGCONT])
             case .killAll: signalAll([SIGKILL], ownGroup: [SIGKILL])
@@ -140,10 +142,13 @@ package struct CommandGuard {
         }
     }
 
-    /// The command's own group comes first, because the search takes time.
+    private mutating func search() { lastFound = Descendants.find(after: lastFound) }
+
+    /// A signal may orphan a session, so a search precedes it. Another finds the processes that began meanwhile.
     private mutating func signalAll(_ numbers: [Int32], ownGroup: [Int32]) {
+        if core.end == nil { search() }
         if let group { for number in ownGroup { kill(-group, number) } }
-        lastFound = Descendants.find()
+        search()
         for target in lastFound?.killArguments(outside: group) ?? [] {
             for number in numbers { kill(target, number) }
         }

@@ -1,7 +1,8 @@
 import CommandKit
 import Glibc
 
-/// The descendants of this process that share its session, at one moment. A process with a session of its own is a daemon.
+/// The descendants of this process at one moment, without daemons. A daemon has made a session of its own, and was orphaned before any
+/// search found it. A session whose leader still has its parent, as under `su -c`, is searched from then on.
 struct Descendants {
     /// A process as `/proc/PID/stat` describes it.
     struct Entry {
@@ -12,25 +13,39 @@ struct Descendants {
     }
 
     private(set) var ids: [pid_t] = []
+    /// Those of `ids`.
+    private var sessions: Set<pid_t> = []
     /// Arguments for `kill`, each with its process group. A whole group is preferred, because no `fork` can escape that signal.
     private var targets: [(argument: pid_t, group: pid_t)] = []
 
     /// Nil if `/proc` is unreadable, or shows the ids of another namespace.
-    /// - Parameter spared: children that are left out, with their descendants.
-    static func find(sparing spared: Set<pid_t> = []) -> Descendants? {
+    /// - Parameters:
+    ///   - spared: children that are left out, with their descendants.
+    ///   - earlier: the last search, whose sessions may have lost their leaders since.
+    static func find(sparing spared: Set<pid_t> = [], after earlier: Descendants? = nil) -> Descendants? {
         guard ProcessStat.read("self")?.id == getpid(), let names = try? Files.names(in: "/proc") else { return nil }
-        let session = getsid(0)
-        let candidates = names.compactMap { pid_t($0) }.filter { getsid($0) == session }
-        return Descendants(of: getpid(), among: candidates, sparing: spared) { id in
-            guard let fields = ProcessStat.read("\(id)")?.fields, fields.count > 3, let parent = pid_t(fields[1]),
-                let group = pid_t(fields[2]), let session = pid_t(fields[3])
-            else { return nil }
-            return Entry(parent: parent, group: group, session: session, isZombie: fields[0] == "Z")
+        let processes = names.compactMap { pid_t($0) }.map { (id: $0, session: getsid($0)) }
+        var sessions = (earlier?.sessions ?? []).union([getsid(0)])
+        let leaders = processes.filter { $0.id == $0.session }.compactMap { leader -> (id: pid_t, parentSession: pid_t)? in
+            guard let parent = read(leader.id)?.parent, parent > 0, parent != getpid() else { return nil }
+            return (leader.id, getsid(parent))
         }
+        while let next = leaders.first(where: { !sessions.contains($0.id) && sessions.contains($0.parentSession) }) {
+            sessions.insert(next.id)
+        }
+        let candidates = processes.filter { sessions.contains($0.session) }.map(\.id)
+        return Descendants(of: getpid(), among: candidates, sparing: spared, read: read)
+    }
+
+    private static func read(_ id: pid_t) -> Entry? {
+        guard let fields = ProcessStat.read("\(id)")?.fields, fields.count > 3, let parent = pid_t(fields[1]),
+            let group = pid_t(fields[2]), let session = pid_t(fields[3])
+        else { return nil }
+        return Entry(parent: parent, group: group, session: session, isZombie: fields[0] == "Z")
     }
 
     /// - Parameters:
-    ///   - candidates: all processes in the session of `root`.
+    ///   - candidates: all processes in the sessions that count.
     ///   - read: returns nil for a process that is gone.
     init(of root: pid_t, among candidates: [pid_t], sparing spared: Set<pid_t>, read: (pid_t) -> Entry?) {
         var entries: [pid_t: Entry?] = [:]
@@ -63,6 +78,7 @@ struct Descendants {
             // collect it.
             if process.isZombie, entry(process.parent)?.session != process.session { continue }
             ids.append(id)
+            sessions.insert(process.session)
             members[process.group, default: []].append(id)
         }
         for (group, ids) in members.sorted(by: { $0.key < $1.key }) {
@@ -74,9 +90,6 @@ struct Descendants {
     /// The arguments for `kill` that reach each process outside `group` once, and no other process.
     func killArguments(outside group: pid_t? = nil) -> [pid_t] { targets.filter { $0.group != group }.map(\.argument) }
 
-    /// Whether one of them is still in the session. It costs far less than another search.
-    var isAnyLeft: Bool {
-        let session = getsid(0)
-        return ids.contains { getsid($0) == session }
-    }
+    /// Whether one of them is still in those sessions. It costs far less than another search.
+    var isAnyLeft: Bool { ids.contains { sessions.contains(getsid($0)) } }
 }
