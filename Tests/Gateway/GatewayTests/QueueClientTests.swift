@@ -167,7 +167,7 @@ import Wire
             try await clients.b.reject(receipts, in: "q", reason: "large")
             let isWhole = try await clients.deadLetters().map(DeadLetter.original) == [record]
             #expect(isWhole)
-            _ = try await clients.a.redrive(.all, in: "q")
+            _ = try await clients.a.redrive("q")
             let isRedriven = try await clients.receive(1, through: clients.a).map(\.record) == [record]
             #expect(isRedriven)
         }

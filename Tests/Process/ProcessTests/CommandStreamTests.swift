@@ -80,7 +80,9 @@ extension ProcessTests {
         @Test func `imported types survive, and only a terminal receives escapes`() async throws {
             try await TestCluster.with(nodes: 1) { cluster, client in
                 let item = #"{"key":"k","value":"true","version":"1"}"#
-                for (option, stored) in [("", "true"), ("--values json", #""true""#)] {
+                let unmarked = try await cluster.shell("echo '\(item)' | stormo kv import 2>&1")
+                #expect(unmarked.joined().contains("--values json") && unmarked.last == "1", "\(unmarked)")
+                for (option, stored) in [("--values text", "true"), ("--values json", #""true""#)] {
                     let output = try await cluster.shell("echo '\(item)' | stormo kv import \(option)")
                     #expect(output.contains("imported 1 keys") && output.last == "0", "\(output)")
                     #expect(try await client.get(Key("k"))?.value == Array(stored.utf8))

@@ -46,13 +46,13 @@ import Wire
         #expect(given.values == expected && given.notes.isEmpty)
     }
 
-    @Test func `strings alone are an export unless the format is given`() async {
+    @Test func `strings alone are refused unless the format is given or marked`() async {
         let lines = items(#""true""#, #""\"a\"""#)
         let assumed = await imported(lines)
-        #expect(assumed.values == ["true", #""a""#])
-        #expect(assumed.notes.count == 1 && assumed.notes[0].contains("--values json"))
+        #expect(assumed.values.isEmpty && assumed.problems.count == 1 && assumed.problems[0].contains("bytes or its JSON"))
         let text = await imported(lines, format: .text)
-        #expect(text.values == assumed.values && text.notes.isEmpty)
+        #expect(text.values == ["true", #""a""#] && text.notes.isEmpty)
+        #expect(await imported(items(#""true","values":"text""#, #""\"a\"""#)).values == text.values)
         #expect(await imported(lines, format: .json).values == [#""true""#, #""\"a\"""#])
     }
 

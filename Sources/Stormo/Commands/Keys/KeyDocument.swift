@@ -16,7 +16,7 @@ struct KeyDocument: Sendable {
     /// The fields that exports, `kv watch` and the HTTP API write, and the time to live that `PUT /kv` takes.
     static let fieldNames: Set<String> = [
         "key", "key_base64", "keyBase64", "value", "value_base64", "valueBase64", "version", "expires_at", "expiresAt",
-        "ttl", "ttl_sec", "event", "position", "applied", "stale_possible", "replica",
+        "ttl", "ttl_sec", "event", "position", "applied", "stale_possible", "replica", "values",
     ]
 
     /// An unknown field whose name contains one of these would decide whether a key exists, or how its value is encoded.
@@ -54,7 +54,7 @@ struct KeyDocument: Sendable {
 
     /// The only format that can have written this line; nil when both can.
     var evidentFormat: ValueFormat? {
-        if has("event") || has("key_base64") { return .text }
+        if object["values"] == .string(ValueFormat.text.rawValue) || has("event") || has("key_base64") { return .text }
         switch object["value"] {
         case nil, .null: return nil
         case .string: return has("value_base64") || has("stale_possible") || has("replica") ? .json : nil
@@ -62,10 +62,9 @@ struct KeyDocument: Sendable {
         }
     }
 
-    /// Whether the line was read from a cluster, and its value has another JSON type in each format.
-    var hasAmbiguousType: Bool {
-        guard has("version"), evidentFormat == nil, case .string(let text)? = object["value"] else { return false }
-        return JSONCheck.isValid(Array(text.utf8))
+    /// Whether the line was read from a cluster, and stands for other bytes in each format.
+    var isAmbiguous: Bool {
+        if case .string? = object["value"] { has("version") && evidentFormat == nil } else { false }
     }
 
     /// The first unknown field that the import must not ignore.

@@ -97,7 +97,7 @@ struct KeyImport {
             } catch {
                 report.failed += 1
                 problems.append("line \(lines) \(error)")
-                if !isExport { end = "this is no export: nothing was imported" }
+                if !isExport { end = end ?? "this is no export: nothing was imported" }
             }
             endAfterFailures()
             if end != nil { break }
@@ -115,22 +115,17 @@ struct KeyImport {
             throw MalformedDocument(
                 description: "is of an export, but line \(line) is an item of GET /kv: import the two kinds separately")
         }
+        if detector.isAssumed, document.isAmbiguous {
+            end = "give --values text for an export of 'kv scan', or --values json for items of GET /kv"
+            throw MalformedDocument(description: "has a string that may be a value's bytes or its JSON")
+        }
         let key = try ImportedKey(line: lines, document, as: format, nowMs: nowMs)
         notes += ignoredFields.notes(on: document.object, line: lines)
-        if !hasExplainedFormat, let note = formatNote(document) {
+        if !hasExplainedFormat, let line = detector.evidenceLine, format == .json {
             hasExplainedFormat = true
-            notes.append(note)
+            notes.append("line \(line) has the form of the HTTP API, so all values are stored as JSON (--values json)")
         }
         return key
-    }
-
-    private func formatNote(_ document: KeyDocument) -> String? {
-        if let line = detector.evidenceLine, detector.format == .json {
-            return "line \(line) has the form of the HTTP API, so all values are stored as JSON (--values json)"
-        }
-        guard detector.isAssumed, document.hasAmbiguousType else { return nil }
-        return "strings are stored without their quotes, as 'kv scan' exports them (--values text); "
-            + "if the lines are items of GET /kv, import them again with --values json"
     }
 
     private mutating func endAfterFailures() {

@@ -15,7 +15,8 @@ extension KeyCommand {
                 are imported. Importing a file again does no harm, unless others have changed its keys since.
 
                 A line may have "ttl", in seconds. Items of GET /kv keep their JSON types with --values json. Without \
-                --values, an input is read as JSON if one of its first values is not a string, and as text otherwise.
+                --values, an input is read as JSON if one of its first values is not a string. Lines with a version that \
+                show neither format are refused, and other lines are text.
 
                 Exits with 2 when a part was imported, and with 1 when nothing was.
 

@@ -41,7 +41,11 @@ extension KeyCommand {
                         isDescending: reverse)
                     left -= page.items.count
                     after = page.resumeAfter
-                    let items = page.items.map { PrintedKey($0.key, VersionedValue($0.cell), keysOnly: keysOnly) }
+                    let items = page.items.map { item in
+                        var printed = PrintedKey(item.key, VersionedValue(item.cell), keysOnly: keysOnly)
+                        printed.values = keysOnly ? nil : ValueFormat.text.rawValue
+                        return printed
+                    }
                     guard list.add(items, lines: page.items.map { Self.line($0, keysOnly: keysOnly) }) else { return }
                 }
                 list.end()

@@ -15,6 +15,8 @@ struct PrintedKey: Encodable, Sendable, Hashable {
     var value: String?
     /// A value that is not, in base 64.
     var valueBase64: String?
+    /// `text` in an export, which tells its lines from the items of `GET /kv`.
+    var values: String?
     /// The value's version; a key that is imported gets a new one.
     var version: String?
     /// When it expires.
