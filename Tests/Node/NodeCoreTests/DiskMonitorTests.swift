@@ -106,6 +106,24 @@ import Wire
         #expect(put(scene, at: 0)?.type == .writeAnswer)
     }
 
+    @Test func `two hung disks of five harm no key that has a healthy majority`() throws {
+        let scene = TransactionCluster(nodes: 5)
+        let (cluster, ring) = (scene.cluster, try #require(scene.cluster.nodes[0]?.ring))
+        func put(_ key: Key, at node: Int) -> Message? {
+            let change = RegisterChange.put(value: [1], ttlMs: nil, condition: .none)
+            return scene.ask(.writeRequest(WriteRequest(key: key, consistency: .quorum, change: change)), at: node)
+        }
+        for node in [3, 4] { cluster.setSync(of: node, toMs: 1_000_000) }
+        for number in 0..<8 { _ = put(Key("k\(number)"), at: 3 + number % 2) }
+        #expect(cluster.run(forMs: 12_000) { cluster.isWithdrawn(3) && cluster.isWithdrawn(4) })
+        for key in (0..<40).map({ Key("k\($0)") }) where ring.replicas(of: key.token).count(where: { $0.rawValue > 3 }) < 2 {
+            guard case .error(let refusal)? = put(key, at: 3) else { throw Unexpected() }
+            #expect(refusal.code == .notReady && put(key, at: 0)?.type == .writeAnswer)
+        }
+        for node in [3, 4] { cluster.setSync(of: node, toMs: nil) }
+        #expect(cluster.run(forMs: 10_000) { !cluster.isWithdrawn(3) && !cluster.isWithdrawn(4) })
+    }
+
     @Test func aFollowerThatAnswersButLagsHoldsUpNoPublish() throws {
         let scene = try TopicScene()
         try scene.publish(["a"])

@@ -74,8 +74,8 @@ struct DiskMonitor {
         if let slowMs, areQuicker(than: slowMs, context) || Mutation.withdrawsWithoutComparing.isOn {
             renewWithdrawal(of: own, untilMs: context.nowMs + limits.returnMs)
         }
-        // A slow replica is better than none.
-        let isNeeded = before.contains(own) && !context.peersFormQuorum(context.peers.isAvailable)
+        // A slow replica is better than none, but one that outlasts a request helps no quorum.
+        let isNeeded = before.contains(own) && !isStalled && !context.peersFormQuorum(context.peers.isAvailable)
         withdrawals.removeAll { $0.untilMs <= context.nowMs || $0.node == own && isNeeded }
         context.peers.set(withdrawn: withdrawals.map(\.node))
         let hasChanged = context.isWithdrawn != before.contains(own)
@@ -94,15 +94,18 @@ struct DiskMonitor {
         return slowMs == nil || !context.store.acceptsDeletions || Mutation.slowDiskUnnoticed.isOn ? nil : slowMs
     }
 
-    /// Whether peers that have answered two probes quickly form a quorum for every key. One answer could follow a stall that all shared.
+    /// Whether peers that have answered two probes quickly form a quorum for every key, or for any key if this disk hangs. One answer
+    /// could follow a stall that all shared.
     private func areQuicker(than slowMs: UInt64, _ context: NodeContext) -> Bool {
-        context.peersFormQuorum { node in
+        func isQuick(_ node: NodeID) -> Bool {
             context.peers.isAvailable(node)
                 && probed.contains {
                     $0.node == node && context.nowMs < $0.atMs + limits.overdueMs
                         && max($0.tookMs, $0.previousTookMs) <= slowMs / limits.ratio
                 }
         }
+        guard isStalled, let ring = context.ring, ring.replicas > 2 else { return context.peersFormQuorum(isQuick) }
+        return ring.members.count { $0.id != context.identity.id && isQuick($0.id) } >= ring.quorum
     }
 
     private mutating func probe(_ context: inout NodeContext) {
