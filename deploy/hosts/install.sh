@@ -170,17 +170,6 @@ refresh() {
   [ -s "$ring.new" ] && { [ ! -s "$ring" ] || isSameCluster "$ring" "$ring.new"; } && mv "$ring.new" "$ring"
 }
 
-# Whether the last status has no other problem than a placement that only the operator's `ring set-replicas` renews. That command
-# copies keys, so the operator chooses its time.
-needsOnlyNewPlacement() {
-  [ $health = 1 ] && advisesOnlyNewPlacement "$("$stormo" status "${ask[@]}" --timeout 3s -o json 2> /dev/null)"
-}
-
-advisesOnlyNewPlacement() { # STATUS-AS-JSON
-  [[ $1 == *'stormo ring set-replicas'* ]] &&
-    [ "$(grep -o '"kind" *: *"[a-z_]*"' <<< "$1" | cut -d'"' -f4 | sort -u)" = shared_zone ]
-}
-
 isWaitingToJoin() { [[ " $(waitingNodes | paste -sd' ') " == *" $1 "* ]]; } # NODE
 
 joinRing() { # HOST: gives those of its nodes that are not in the ring their share
@@ -478,7 +467,6 @@ while read -r name state _; do
   [ -z "$check" ] || differs=1
 done < "$ring"
 if [ -n "$check" ]; then
-  if [ -n "$wasRunning" ] && refresh && needsOnlyNewPlacement; then grep '^problem: ' "$temporary/status" || true; fi
   [ -n "$differs" ] || echo "everything is as the inventory says"
   exit "${differs:-0}"
 fi
@@ -490,7 +478,7 @@ refuseChangedZones
 # A restored cluster may be unhealthy for lack of its workers, so they start first.
 if [ -n "$backup" ]; then finishRestore; openCluster; fi
 deadline=$((SECONDS + 45))
-until refresh && { [ $health = 0 ] || needsOnlyNewPlacement; }; do
+until refresh && [ $health = 0 ]; do
   if [ $SECONDS -ge $deadline ]; then
     [ $health != 0 ] || fail "the seeds answer for another cluster than before: run this again"
     cat "$temporary/status"

@@ -177,6 +177,7 @@ package struct Node {
         topics.tickBalancer(&context)
         settle()
         rings.tick(&context)
+        rings.spreadIfOutdated(&context)
         settle()
         replica.tick(&context)
         settle()

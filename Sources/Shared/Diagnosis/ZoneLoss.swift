@@ -37,7 +37,8 @@ package struct ZoneLoss {
         if !ring.layout.canSurviveZone(replicas: ring.replicas) {
             notes.append("\(worst): \(Self.remedy(replicas: ring.replicas))")
         } else if ring.isOutdated {
-            let fix = "run 'stormo ring set-replicas \(ring.replicationFactor) --wait'"
+            let first = ring.members.first?.name ?? "the nodes"
+            let fix = "the ring is spread within a minute once all its nodes are alive; if you have aborted that, restart \(first)"
             problems.append(Problem(.sharedZone, worst, fix: fix))
         }
     }

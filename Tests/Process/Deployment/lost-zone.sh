@@ -47,31 +47,8 @@ replaceInOneChange() {
   requireKeys
 }
 
-# The program answers like an upgraded cluster whose placement is still that of release 0.7.0.
-replaceWithOutdatedPlacement() {
-  cat > outdated << END
-#!/bin/bash
-case "\$*" in
-  'ring set-replicas '*) touch placed ;;
-  status*json) "$STORMO" "\$@" | jq '.problems += [{kind: "shared_zone", fix: "stormo ring set-replicas 3 --wait"}]'; exit 1 ;;
-  status*) "$STORMO" "\$@"; echo 'problem: stormo ring set-replicas 3 --wait'; exit 1 ;;
-esac
-exec "$STORMO" "\$@"
-END
-  chmod +x outdated
-  lose 3 5 6
-  zoneC 4 5
-  STORMO=$PWD/outdated installs 0 '4 of 4 nodes alive'
-  grep -q '^n4,n5: replaces the lost nodes of n3,n5,n6$' install.log
-  grep -q '^problem: .*set-replicas' install.log
-  STORMO=$PWD/outdated installs 0 'everything is as the inventory says' --check
-  grep -q '^problem: .*set-replicas' install.log
-  [ ! -e placed ]
-  requireKeys
-}
-
 trap 'showLogs >&2; echo "line $LINENO has failed: $BASH_COMMAND" >&2' ERR
-for step in installCluster replaceInOneChange replaceWithOutdatedPlacement; do
+for step in installCluster replaceInOneChange; do
   echo "== $step after $SECONDS s"
   $step
 done

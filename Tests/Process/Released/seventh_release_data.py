@@ -183,16 +183,15 @@ def check(programs, fixture):
     gateway = programs.start_gateway(SEEDS, ADMIN_TOKEN)
     eventually("the copies prove the token", lambda: role(gateway, stored["token"]) == "operator")
     start_nodes(programs, stored["outage"])
-    found = {"data": {"keys": read_keys(gateway), "orders": read_topic(gateway, "orders")}, "placement": read_placement(gateway, stored["data"]["keys"])}
+    # An outdated ring spreads itself once all nodes have been alive for ten seconds.
+    placement = read_placement(gateway, stored["data"]["keys"])
+    found = {"data": {"keys": read_keys(gateway), "orders": read_topic(gateway, "orders")}, "placement": placement}
     problems = list(differences({name: stored[name] for name in found}, found))
     assert not problems and found["data"]["keys"].keys() == stored["data"]["keys"].keys(), problems[:40]
     require_ids_resume(gateway, stored["ids"])
     require_claims_hold(gateway, stored)
     before = read_keys(gateway)
     assert read_zone_parts() == stored.get("zone parts", {})
-    if "zone parts" not in stored:
-        assert problem_kinds(programs) == {"shared_zone"}
-        programs.output("ring", "set-replicas", str(REPLICAS), "--wait", "--seeds", SEEDS)
     eventually("the cluster is healthy", lambda: not problem_kinds(programs))
     assert read_keys(gateway) == before
     print("the ring, the accounts' copies, the claims and the ids are as stored")

@@ -22,31 +22,17 @@ class Upgrade(Drill):
         for names in self._cluster.upgrade_steps(self._program):
             self._report(await self._cluster.upgrade(names, self._program))
         self._cluster.program = self._program
-        await self._require(self._unexpected_problems)
+        await self._require(self._problems)
         if (epoch := (await self._placement()).epoch) != before.epoch:
             self._report([f"the ring has gone from epoch {before.epoch} to {epoch} without a command"])
         return before
 
-    async def _unexpected_problems(self):
-        async for line in self._problems():
-            if "stormo ring set-replicas" not in line:
-                yield line
-
-    def _check_advice(self, before):
-        """`doctor` must name the command if the earlier program has left a risk."""
-        risks = list(self._zone_risks(before))
-        print(*risks, *self._doctor.lines, sep="\n")
-        if risks and self._doctor.commands("shared_zone") != [["ring", "set-replicas", str(self._layout.replicas), "--wait"]]:
-            self._abort_on([f"doctor does not advise set-replicas for shared_zone, although {risks[0]}"])
-
 
 class MovingUpgrade(Upgrade):
-    """The advised change makes the layout safe, and the earlier command line, which is the released Swift client, follows it."""
+    """The layout is safe, and the earlier command line, which is the released Swift client, follows the replacement of a zone."""
 
     async def _examine(self):
-        self._check_advice(await self._upgrade())
-        self._begin("the advised change")
-        await self._follow_advice()
+        await self._upgrade()
         await self._check_data()
         await self._check_earlier_client()
         await self._check_safety()
@@ -73,13 +59,11 @@ class MovingUpgrade(Upgrade):
 
 
 class RestingUpgrade(Upgrade):
-    """The keys are placed safely, so none may move. Only a cluster with zones may be advised to choose other acceptors."""
+    """The keys are placed safely, so none may move."""
 
     async def _examine(self):
         before = await self._upgrade()
         if self._layout.has_zones:
-            self._check_advice(before)
-            await self._follow_advice()
             await self._check_safety()
         else:
             self._report([*self._doctor.lines, *self._doctor.zone_notes])

@@ -60,12 +60,12 @@ import Wire
         ClusterDiagnosis(answers).notes.filter { $0.contains("zone") }
     }
 
-    @Test func `a ring of an earlier release is told what a zone's loss costs, and the command`() {
+    @Test func `a ring of an earlier release is told what a zone's loss costs`() {
         let nine = "aaabbbccc".map(String.init)
         let problems = ClusterDiagnosis(answers(zones: nine, dead: [9], replicas: 5, rule: .hosts)).problems
             .filter { $0.kind == .sharedZone }
         #expect(problems.count == 1 && problems[0].text.contains("% of all keys, and can lose confirmed writes"))
-        #expect(problems[0].fix.contains("'stormo ring set-replicas 5 --wait'"))
+        #expect(problems[0].fix.contains("once all its nodes are alive"))
         #expect(
             texts(.sharedZone, answers(zones: ["a", "a", "b", "c"], rule: .hosts))
                 == ["the loss of the zone 'a' would prevent every change of the ring"])

@@ -16,6 +16,7 @@ struct RingManager {
     var bootstrap = Bootstrap()
     var exchange = RingExchange()
     var transition = RingTransition()
+    var spreading = RingSpreading()
 
     /// Takes up the ring that the store has found on disk.
     init(_ context: inout NodeContext) {

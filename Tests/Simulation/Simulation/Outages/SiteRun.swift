@@ -75,10 +75,16 @@ final class SiteRun {
 
     private var ring: Ring? { cluster.nodes[kept[0]]?.ring }
 
-    /// An operator follows the advice for a ring from before 0.8.0. Zones that were safe must keep their keys.
+    /// A ring from before 0.8.0 spreads itself.
     private func upgrade() -> Failure? {
-        guard isUpgraded, ring?.isOutdated == true else { return nil }
-        return change(.replicationFactor(replicas), check: "upgrade")
+        guard isUpgraded else { return nil }
+        var epoch = Epoch.none
+        let isSpread = cluster.run(forMs: 60_000) {
+            guard let ring = self.ring, ring.next == nil, exchange(&epoch, with: ring.epoch) != ring.epoch else { return false }
+            return ring.layout.zoneCount == 1 || !ring.isOutdated
+        }
+        cluster.run(forMs: 1_000)
+        return isSpread ? nil : Failure(check: "upgrade", detail: "the ring stays outdated")
     }
 
     private func createTopics() -> Failure? {
