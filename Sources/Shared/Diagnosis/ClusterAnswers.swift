@@ -65,12 +65,17 @@ package struct ClusterAnswers: Sendable {
         if let later = client.cluster, later.ring?.epoch == known.ring?.epoch { cluster = later }
         // A node that gets no gossip calls the others dead. The view that confirms most of what answers here is the best.
         func missed(by view: ClusterState) -> [NodeID] { heard.filter { view.state(of: $0) ?? .dead == .dead } }
-        if !missed(by: cluster).isEmpty {
+        if !missed(by: cluster).isEmpty || cluster.ringMembers.contains(where: { [cluster] in cluster.state(of: $0.id) != .alive }) {
             let views = await client.fromNodes(heard) { client, node throws(ClientError) in
                 try await client.cluster(seenBy: node)
             }
             for (_, view) in views.sorted(by: { $0.key < $1.key }) where view.ring?.epoch == cluster.ring?.epoch {
                 if missed(by: view).count < missed(by: cluster).count { cluster = view }
+            }
+            // A node that has just started to replace a lost one may be known only to its seed.
+            for spare in views.values.flatMap(\.members)
+            where spare.state == .alive && spare.identity.role == .node && cluster.ring?.member(spare.identity.id) == nil {
+                cluster.members = cluster.members.filter { $0.identity.id != spare.identity.id } + [spare]
             }
         }
         reachedFromHere = Set(missed(by: cluster))

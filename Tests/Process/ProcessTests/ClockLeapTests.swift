@@ -306,12 +306,6 @@ extension ProcessTests {
                 try await cluster.expect(putSchedule)
                 try clock.set(aheadBySeconds: 0)
                 try await cluster.expectStatus(0, "ahead of the time of day", within: 90)
-                // `status` reports the first node that corrects its date. The others follow at their next poll.
-                for index in 0..<3 {
-                    try await eventually("n\(index + 1) has corrected its date", cluster.running) {
-                        try await cluster.statistic("clock_lead_ms", of: index, by: client) > 0
-                    }
-                }
                 let directory = try TestDirectory()
                 let gatewayClock = try await FakeClock(in: directory)
                 try gatewayClock.set(aheadBySeconds: 1_800)

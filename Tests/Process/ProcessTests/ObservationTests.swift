@@ -57,11 +57,6 @@ extension ProcessTests {
             let body = #"{"origin":{"lat":41.891,"lon":12.511},"destination":{"lat":41.903,"lon":12.497},"weight":1}"#
             let first = try #require(try await caller.call("POST", "/deliveries", body).json["id"].text)
             _ = try await stream.first("the dispatcher works", within: 60, [up]) { $0.data.contains(first) }
-            // Only an order's event carries its trace. The dispatcher already assigns during its first scan of the deliveries,
-            // which can see an order before its event arrives. That scan ends with the checkpoint.
-            try await eventually("the dispatcher has scanned the deliveries", [up]) {
-                try await caller.call("GET", "/kv/deliveries_open").status == 200
-            }
             let trace = "0af7651916cd43dd8448eb211c80319c"
             let order = try await caller.call(
                 "POST", "/deliveries", body,

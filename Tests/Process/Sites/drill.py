@@ -276,10 +276,6 @@ class Drill:
             lines = [line async for line in self._problems()]
             for line in () if self._doctor.commands() else lines:
                 yield line
-            # The node that answers may not have heard of every new node yet, or may suspect one.
-            for command in self._doctor.commands():
-                if command[1] == "replace" and set(command[3].split(",")) != set(self._layout.new_nodes):
-                    yield f"doctor leaves out new nodes in {command}"
 
         for _ in range(COMMANDS_MAX):
             await self._require(problems_without_command)

@@ -172,9 +172,7 @@ package final class Dispatcher<Cluster: ApplicationCluster>: Service {
             switch try FleetEvent(record, topic: topic) {
             case .drone(let drone, let version): feed(.drone(Versioned(drone, version: version)))
             case .delivery(let delivery, let version):
-                if delivery.status == .pending, let trace = record.trace {
-                    traces.withLock { $0.insert(trace, of: delivery.id) }
-                }
+                if delivery.status == .pending { traces.withLock { $0.insert(record.trace, of: delivery.id) } }
                 feed(.delivery(Versioned(delivery, version: version)))
             }
         } catch {

@@ -3,6 +3,7 @@ import DroneDispatchRules
 import Logging
 import StormoClient
 import Synchronization
+import WireTransport
 
 /// Carrying out what ``DispatcherState`` wants done.
 extension Dispatcher {
@@ -11,6 +12,9 @@ extension Dispatcher {
         do throws(FleetStoreError) {
             switch output {
             case .assign(let delivery, let drone, let etaMs):
+                while traces.withLock({ $0.awaitsEvent(of: delivery.value.id, nowMs: SystemClock.monotonicMs) }),
+                    (try? await Task.sleep(for: .milliseconds(5))) != nil
+                {}
                 let trace = traces.withLock { $0.take(delivery.value.id) }
                 try await store.cluster.traced("assign", in: trace, detail: "to drone \(drone.value.id)") {
                     () async throws(FleetStoreError) in

@@ -2,6 +2,7 @@ import ApplicationKit
 import DroneDispatchRules
 import Logging
 import StormoClient
+import Synchronization
 import Wire
 import WireTransport
 
@@ -105,7 +106,7 @@ extension Dispatcher {
     func load(_ ids: Set<String>, isPaced: Bool) async throws(FleetStoreError) {
         var unpublished: [Versioned<Delivery>] = []
         try await store.forEachDelivery(withIDs: ids.sorted(), isPaced: isPaced) { id, found in
-            feed(found.map { .delivery($0) } ?? .deliveryGone(id))
+            if let found { feed(scanned: found) } else { feed(.deliveryGone(id)) }
             if let found, !found.value.events.isEmpty { unpublished.append(found) }
             return true
         }
@@ -116,9 +117,18 @@ extension Dispatcher {
     @discardableResult
     fileprivate func loadPage(of pages: inout KeyPages) async throws(FleetStoreError) -> [String] {
         let page = Array((try await store.nextDeliveries(of: &pages) ?? []).reversed())
-        for delivery in page where !delivery.value.status.isClosed { feed(.delivery(delivery)) }
+        for delivery in page where !delivery.value.status.isClosed { feed(scanned: delivery) }
         try await publishLeftEvents(of: page)
         return page.map(\.value.id)
+    }
+
+    /// Only an order's event carries its trace, and a scan can see a new order first.
+    private func feed(scanned delivery: Versioned<Delivery>) {
+        let order = delivery.value
+        if order.status == .pending, store.nowMs() < order.timestampMs + Int64(OrderTraces.eventWaitMs), !isOpen(order.id) {
+            traces.withLock { $0.expectEvent(of: order.id, nowMs: SystemClock.monotonicMs) }
+        }
+        feed(.delivery(delivery))
     }
 
     /// Releases up to 0.2.0 left events in the documents. Any write publishes them.

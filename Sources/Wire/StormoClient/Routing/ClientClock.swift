@@ -39,14 +39,18 @@ final class ClientClock: Sendable {
         }
     }
 
+    /// All nodes adopt a new lead within so many milliseconds. An older one that comes later is that of another cluster.
+    private static let spreadingMs: Int64 = 5_000
+
     private let state: Mutex<State>
-    private let history = Mutex(LeadHistory())
+    /// With the monotonic time at which a node has last reported it.
+    private let history = Mutex((leads: LeadHistory(), heardMs: Int64(0)))
     private let knownSteps = Mutex(TimeSteps())
     /// Those of `history` and `knownSteps`, for the path of every response.
     private let lead = Atomic<Int64>(0)
     private let hasSteps = Atomic(false)
 
-    var leads: LeadHistory { history.withLock { $0 } }
+    var leads: LeadHistory { history.withLock { $0.leads } }
 
     var steps: TimeSteps { knownSteps.withLock { $0 } }
 
@@ -99,8 +103,14 @@ final class ClientClock: Sendable {
         guard let timeMs = reading.timeMs else { return }
         let now = Self.now
         let bounds = ClockBounds(timeMs, sentMs: sentMs, receivedMs: UInt64(now.monotonicMs))
-        history.withLock { $0 = reading.leads }
-        lead.store(reading.leads.leadMs, ordering: .relaxed)
+        history.withLock { known in
+            guard reading.leads.changedMs >= known.leads.changedMs || now.monotonicMs > known.heardMs + Self.spreadingMs
+            else { return }
+            known = (reading.leads, now.monotonicMs)
+            lead.store(reading.leads.leadMs, ordering: .relaxed)
+        }
+        // A cluster's time never goes back, so these are the steps of another one.
+        knownSteps.withLock { if $0.changedMs > timeMs + UInt64(Self.spreadingMs) { $0 = TimeSteps() } }
         state.withLock { state in
             let presentMs = Int64(state.physicalMs(now)) - now.monotonicMs
             state.measuredMs = bounds.nearest(to: presentMs)
