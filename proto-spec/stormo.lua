@@ -25,7 +25,7 @@ local enums = {
     memberState = {type = "u8", values = {alive = 1, suspect = 2, dead = 3, left = 4}},
     consistency = {type = "u8", values = {quorum = 1, one = 2, all = 3, any = 4, serial = 5, ["local"] = 6}},
     checkKind = {type = "u8", values = {absent = 1, version = 2, bytes = 3, json = 4, lock = 5}},
-    writeKind = {type = "u8", values = {put = 1, delete = 2, increment = 3}},
+    writeKind = {type = "u8", values = {put = 1, delete = 2, increment = 3, replace = 4}},
     failureReason = {type = "u8", values = {comparisonFailed = 1, lockLost = 2, staleReceipt = 3, notAnInteger = 4, overflow = 5, belowMinimum = 6}},
     cleanup = {type = "u8", values = {delete = 0, compact = 1}},
     place = {type = "u8", values = {earliest = 1, latest = 2, time = 3, last = 4, nearest = 5}},

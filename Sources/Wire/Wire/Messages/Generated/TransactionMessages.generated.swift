@@ -100,9 +100,9 @@ extension Transact {
     package struct Write: Hashable, Sendable {
         package var key: Key
         package var kind: WriteKind
-        /// Of a put; else empty.
+        /// Of a put or a replacement; else empty.
         package var value: [UInt8]
-        /// 0: for ever. An increment keeps the expiry of an existing value.
+        /// 0: for ever. An increment or a replacement keeps the expiry of an existing value.
         package var ttlMs: UInt64?
         /// Of an increment, in two's complement.
         package var amount: UInt64
