@@ -117,7 +117,7 @@ SWIFT_MIN := 6.3
 PACKAGES := liblz4-dev libsqlite3-dev libssl-dev libjemalloc-dev libmosquitto-dev libjs-leaflet libjs-chart.js tzdata ca-certificates
 TEST_PACKAGES := python3 strace sqlite3 openssl git $(if $(shell command -v node),,nodejs)
 # Tools of the process tests. Debian starts some of them as services, so only `make test-tools` installs them.
-TOOL_PACKAGES := python3-venv curl procps jq xz-utils chromium iproute2 openssh-server tshark prometheus haproxy \
+TOOL_PACKAGES := python3-venv curl procps jq xz-utils chromium firefox-esr iproute2 openssh-server tshark prometheus haproxy \
   prometheus-alertmanager systemd mosquitto mosquitto-clients nftables rsync restic rabbitmq-server nginx-light default-jre-headless golang-go
 
 help:

@@ -39,7 +39,7 @@ def listen():
     answer = connection.getresponse()
     while line := answer.readline():
         streamed += len(line)
-        if not line.startswith(b"data:"): continue
+        if not line.startswith(b"data:") or line.strip() == b"data: {}": continue
         drone = json.loads(line[5:])
         if drone.get("status") != "busy":
             last.pop(drone.get("id"), None)

@@ -40,7 +40,7 @@ struct FeedReader: StreamReader {
     }
 
     func open() async throws {
-        var text = ServerSentEvent.opening(id: cursor.position.text)
+        var text = ServerSentEvent.opening(id: isReset ? nil : cursor.position.text)
         if isReset { appendReset("{}", to: &text) }
         // Unlike the feed's writes, this one is made even if the stream has just ended: the client needs its position.
         try await sink.writer.send(text)

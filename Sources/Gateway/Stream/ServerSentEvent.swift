@@ -26,7 +26,8 @@ enum ServerSentEvent {
     }
 
     /// The first words of a stream: how long to wait before a new connection in ms, and where the stream stands, so that
-    /// somebody who is cut off before the first event still resumes here.
+    /// somebody who is cut off before the first event still resumes here. A stream that begins with `reset` passes no id,
+    /// or a client that is cut off between the two would resume without having heard of its loss.
     static func opening(id: String?) -> [UInt8] { Array("retry: 2000\n".utf8) + (id.map(position) ?? [0x0A]) }
 
     /// Moves the client's position. It needs data, because Firefox drops a block without any, and its id too.

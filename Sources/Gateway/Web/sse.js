@@ -28,10 +28,8 @@ export class EventParser {
     lastEventId = "";
     #id = "";
 
-    /** `onPosition(id)` gets each new id that comes without an event. */
-    constructor({ onEvent, onRetry = () => {}, onPosition = () => {} }) {
+    constructor({ onEvent, onRetry = () => {} }) {
         this.onEvent = onEvent;
-        this.onPosition = onPosition;
         this.onRetry = onRetry;
     }
 
@@ -81,14 +79,12 @@ export class EventParser {
     }
 
     #dispatch() {
-        const hasMoved = this.lastEventId !== this.#id;
         this.lastEventId = this.#id;
         const [data, name] = [this.#data, this.#name];
         this.#data = [];
         this.#length = 0;
         this.#name = "";
         if (data.length > 0) this.onEvent(name || "message", data.join("\n"), this.lastEventId);
-        else if (hasMoved) this.onPosition(this.lastEventId);
     }
 }
 
@@ -236,17 +232,10 @@ export class EventStream {
     }
 
     async #read(body) {
-        let isOpening = true;
         const parser = new EventParser({
-            onPosition: (id) => {
-                // An opening position must not replace a known one: the `reset` that explains a difference may be cut off.
-                if (!isOpening || !this.#lastEventId) this.#lastEventId = id;
-                isOpening = false;
-            },
             onEvent: (name, data, id) => {
-                isOpening = false;
                 this.#lastEventId = id;
-                this.#deliver(name, data);
+                if (name !== "position") this.#deliver(name, data);
             },
             onRetry: (ms) => {
                 this.#pauseMin = Math.min(PAUSE_MAX_MS, Math.max(PAUSE_MIN_MS, ms));

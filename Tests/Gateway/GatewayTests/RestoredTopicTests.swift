@@ -35,6 +35,7 @@ import Wire
                     let first = text.split(whereSeparator: \.isNewline).first { $0.hasPrefix("id: ") }
                     #expect(
                         first == "id: \(id(present, resumed))" && text.contains("event: reset") == isReset, "\(text)")
+                    #expect(text.contains("event: position") != isReset, "\(text)")
                 }
             }
         }

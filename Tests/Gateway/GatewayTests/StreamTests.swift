@@ -38,7 +38,8 @@ struct ServerSentEventTests {
         for (index, document) in documents.enumerated() {
             ServerSentEvent.append(id: "p\(index + 1)", name: "drone", json: Array(document.utf8), to: &bytes)
         }
-        let events = events(bytes)
+        #expect(events(bytes).first.map { [$0.id, $0.name] } == ["p0", "position"])
+        let events = events(bytes).dropFirst()
         #expect(events.map(\.id) == ["p1", "p2", "p3", "p4"])
         #expect(events.allSatisfy { $0.name == "drone" })
         for (event, document) in zip(events, documents) {

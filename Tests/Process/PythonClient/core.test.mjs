@@ -96,8 +96,9 @@ test("a stream that ends resumes at the next gateway, and one that the applicati
 });
 
 test("a quiet stream resumes at its keep-alive, and an older gateway ends it", async () => {
-  // The second connection ends before the `reset` that would explain its opening position.
-  const connections = [bytewise("retry: 2000\nid: 5\n\nid: 8\n\n"), bytewise("retry: 2000\nid: 0\n\n")];
+  // The second connection ends before its `reset`.
+  const positions = [4, 8].map((id) => `event: position\ndata: {}\nid: ${id}\n\n`);
+  const connections = [bytewise(positions.join("")), bytewise("retry: 2000\n\n")];
   const { client, sent } = scripted(...connections, json({ code: "invalid_parameter" }, 422));
   await assert.rejects(client.follow("t", { key: "k", after: "4" }).next(), { name: "Refused", status: 422 });
   assert.deepEqual(sent.map(({ headers }) => headers["Last-Event-ID"]), ["4", "8", "8"]);

@@ -26,6 +26,7 @@ TOMORROW = datetime.now(timezone(timedelta(hours=2))).replace(microsecond=0) + t
 EMPTY = {"ready": 0, "in_flight": 0, "delayed": 0}
 # Each of its signs means something else in a URL.
 ODD_KEY = "a&b=c +%2F/é?#"
+PRETTY = b'{\r\n  "a": 1\n}\n'
 
 
 class AnyOrder:
@@ -77,6 +78,27 @@ def table(n):
             ),
             Step("increment", b, 2**53 + 1, gives=2**53 + 1),
             Step("transact", writes=[Increment(b, 2)], gives={"writes": [{"key": b, "value": 2**53 + 3}]}),
+        ],
+        "streams keep the line breaks of a value": [
+            Step("create_topic", n, partitions=1),
+            Step("publish", n, PRETTY),
+            Step("follow", n, start="earliest", keep="records"),
+            Step("next", Kept("records"), gives={"data": PRETTY, "value": {"a": 1}}),
+            Step("put", a, PRETTY),
+            Step("watch", n, keep="events"),
+            Step("next", Kept("events"), gives={"entry": {"data": PRETTY, "value": {"a": 1}}}),
+            Step("watch_key", a, keep="changes"),
+            Step("next", Kept("changes"), gives={"entry": {"data": PRETTY, "value": {"a": 1}}}),
+        ],
+        "update keeps the expiry, and put replaces it": [
+            Step("put", a, 1, ttl=4),
+            Step("put", b, 1, ttl=4),
+            Step("add_one", "update", a),
+            Step("get", a, gives={"value": 2}),
+            Step("put", b, 2),
+            Step("add_one", "update", b),
+            Step("get", a, gives=None, soon=True),
+            Step("get", b, gives={"value": 3, "expires_at": None}),
         ],
         "conditions and batches": [
             Step("put", a, 1, if_absent=True, ttl=600, keep="first"),

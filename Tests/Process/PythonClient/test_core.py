@@ -246,8 +246,9 @@ def test_an_event_has_the_stored_bytes(members, data):
 
 
 def test_a_quiet_stream_resumes_at_its_keep_alive_and_an_older_gateway_ends_it():
-    # The second connection ends before the `reset` that would explain its opening position.
-    script = Script(stream(b"retry: 2000\nid: 5\n\n", b"id: 8\n\n"), stream(b"retry: 2000\nid: 0\n\n"), problem(422, "invalid_parameter"))
+    # The second connection ends before its `reset`.
+    positions = [b"event: position\ndata: {}\nid: %d\n\n" % number for number in (4, 8)]
+    script = Script(stream(*positions), stream(b"retry: 2000\n\n"), problem(422, "invalid_parameter"))
     with pytest.raises(stormo.Refused) as refusal:
         next(script.items(_topics.follow(script.session, "t", key="k", after="4")))
     assert refusal.value.status == 422

@@ -237,6 +237,11 @@ class Cluster:
         origin = f"ip saddr {{ {', '.join(self.servers[source].address for source in sources)} }} " if sources else ""
         return self._filtering(f"{origin}ip daddr {self.servers[name].address} tcp dport 7400 drop;")
 
+    def closed_to_commands(self, *names):
+        """Drops the packets to these servers from everything that is no server."""
+        addresses = ", ".join(self.servers[name].address for name in names)
+        return self._filtering(f"ip saddr 127.0.0.1 ip daddr {{ {addresses} }} tcp dport 7400 drop;")
+
     def losing_packets(self, percent):
         addresses = ", ".join(server.address for server in self.servers.values())
         return self._filtering(f"ip saddr {{ {addresses} }} ip daddr {{ {addresses} }} numgen random mod 100 < {percent} drop;")

@@ -126,6 +126,8 @@ def script_suites(program, earlier_program):
         ),
         isolated("SQS/json", "SQS", "json"),
         isolated("SQS/query", "SQS", "query", "test_actions.py"),
+        isolated("Defaults/retention", "Defaults", "test_retention.py"),
+        isolated("Defaults/rest", "Defaults", "--ignore=test_retention.py"),
         isolated("Outages/sample", "Outages", "-k", outages),
         isolated("Outages/whole/fixed", "Outages", "-k", f"test_fixed and not ({outages})"),
         *(isolated(f"Outages/whole/{seeds}", "Outages", "-k", "test_drawn", "--seeds", seeds) for seeds in ("1-6", "7-12", "13-18")),

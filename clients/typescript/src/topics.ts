@@ -208,18 +208,8 @@ export function follow<T = Value>(
   { start = "latest", after, onLoss, key, signal }: FollowOptions = {},
 ): AsyncGenerator<StreamedRecord<T>, void> {
   let position = after;
-  let awaitsOpening = true;
-  function resumePosition(): string | undefined {
-    awaitsOpening = true;
-    return position;
-  }
   function translate({ name, id, document }: ServerEvent): StreamedRecord[] {
     if (id === undefined) return [];
-    const isOpening = awaitsOpening;
-    awaitsOpening = false;
-    // An opening position must not replace a known one: the `reset` that explains a difference may be cut off.
-    // A later position without an event is a keep-alive, which has passed only the records of other keys.
-    if (isOpening && !name && position !== undefined) return [];
     position = id;
     if (name === "reset") {
       const loss = new RecordsLost(`the stream of topic ${topic} has a gap: its position no longer exists`, document);
@@ -231,6 +221,6 @@ export function follow<T = Value>(
   }
   // A null from a program without types means no key, and must not become the text "null".
   const query = { from: start, key: key ?? undefined };
-  const subscription = { startsNow: start === "latest", resumePosition, translate };
+  const subscription = { startsNow: start === "latest", resumePosition: () => position, translate };
   return subscribe(this.session, `${topicPath(topic)}/stream`, query, subscription, signal);
 }

@@ -77,6 +77,8 @@ package final class Dispatcher<Cluster: ApplicationCluster>: Service {
 
     var openDeliveryIDs: [String] { state.withLock { $0?.openDeliveryIDs ?? [] } }
 
+    func knows(delivery id: String) -> Bool { state.withLock { $0?.delivery(id) != nil } }
+
     /// Works until the task is cancelled or the process is shut down; then gives the lease back.
     package func run() async {
         try? await untilEnded { try await self.work() }

@@ -26,7 +26,7 @@ package struct WatchStream: Sendable {
         var isReset = false
 
         func opening(for view: WatchView) -> [UInt8] {
-            var text = StreamText(bytes: view.opening(at: id))
+            var text = StreamText(bytes: isReset ? ServerSentEvent.opening(id: nil) : view.opening(at: id))
             if isReset {
                 ServerSentEvent.append(
                     id: WatchID.beginningText, name: "reset", json: Array("{}".utf8), to: &text.bytes)

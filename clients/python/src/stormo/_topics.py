@@ -254,19 +254,12 @@ class _Records:
         self._topic = topic
         self._position = position
         self._on_loss = on_loss
-        self._is_opening = True
 
     def resume_position(self) -> str | None:
-        self._is_opening = True
         return self._position
 
     def translate(self, event: ServerEvent) -> list[StreamedRecord]:
         if event.id is None:
-            return []
-        is_opening, self._is_opening = self._is_opening, False
-        # An opening position must not replace a known one: the `reset` that explains a difference may be cut off.
-        # A later position without an event is a keep-alive, which has passed only the records of other keys.
-        if is_opening and not event.name and self._position is not None:
             return []
         self._position = event.id
         if event.name == "reset":
