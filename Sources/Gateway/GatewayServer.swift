@@ -59,13 +59,19 @@ package struct GatewayServer: Service {
         if !configuration.isLoopback, configuration.users.isEmpty, try await !waitForUsers() { return }
         var isOpen = configuration.isOpen
         // While the cluster is away it is not known whether there are users; then it is said as well.
-        if isOpen, !configuration.trustsHost, !configuration.trustsOwnUser, (try? await services.accounts.isEmpty()) == false { isOpen = false }
+        if isOpen, !configuration.trustsHost, !configuration.trustsOwnUser,
+            (try? await services.accounts.isEmpty()) == false
+        {
+            isOpen = false
+        }
         if isOpen {
-            logger.notice(
+            let trusted =
                 configuration.trustsHost
-                    ? "everyone on this host has the rights of an operator"
-                    : (configuration.trustsOwnUser ? "" : "while the cluster has no users (stormo user add), ")
-                        + "the system user who runs this gateway has the rights of an operator",
+                ? "everyone on this host"
+                : (configuration.trustsOwnUser ? "" : "while the cluster has no users (stormo user add), ")
+                    + "the system user who runs this gateway"
+            logger.notice(
+                "\(trusted) has the rights of an operator",
                 metadata: ["admin": "\(configuration.adminToken == nil ? "nobody" : "by ADMIN_TOKEN")"])
         }
         // Without the cluster it answers that there is none.

@@ -69,7 +69,8 @@ final class GatewayServices: Sendable {
             return timeMs.less(client.leads.settledLeadMs(atMs: timeMs))
         }
         self.accounts = AccountDirectory(
-            configured: configuration.users, maxAgeMs: limits.accountsMs, nowMs: settledMs, reachesMostNodes: { client.reachesMostNodes }, load: accounts)
+            configured: configuration.users, maxAgeMs: limits.accountsMs, nowMs: settledMs,
+            reachesMostNodes: { client.reachesMostNodes }, load: accounts)
         passwords = PasswordChecker(waitingMax: limits.signInsWaitingMax, metrics: context.metrics)
         tokens = TokenService(
             lifetimeSeconds: configuration.tokenLifetimeSeconds, rememberedMax: limits.tokensRememberedMax,

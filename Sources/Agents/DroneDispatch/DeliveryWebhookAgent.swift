@@ -48,7 +48,9 @@ private struct DeliveryWebhooks: Service {
         }
         try await untilEnded {
             try await withThrowingTaskGroup(of: Void.self) { group in
-                group.addTask { try await topicRelay.deleteGroups(withPrefix: Self.groupPrefix, except: urls.map(Self.group)) }
+                group.addTask {
+                    try await topicRelay.deleteGroups(withPrefix: Self.groupPrefix, except: urls.map(Self.group))
+                }
                 for url in urls { group.addTask { try await relay(to: url) } }
                 for try await _ in group {}
             }
@@ -56,7 +58,8 @@ private struct DeliveryWebhooks: Service {
     }
 
     private var topicRelay: TopicRelay {
-        TopicRelay(client: client, topic: FleetNames.deliveryEvents, deadLetterTopic: Self.deadLetterTopic, logger: logger)
+        TopicRelay(
+            client: client, topic: FleetNames.deliveryEvents, deadLetterTopic: Self.deadLetterTopic, logger: logger)
     }
 
     private static func group(of url: WebhookURL) -> String { groupPrefix + TopicRelay.receiverID(of: url.text) }

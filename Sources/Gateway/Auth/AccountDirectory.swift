@@ -25,7 +25,8 @@ final class AccountDirectory: Sendable {
     /// Asks the cluster again after `maxAgeMs`: so long a removed user can still be served.
     init(
         configured: [GatewayUser], maxAgeMs: UInt64, nowMs: @escaping @Sendable () -> UInt64,
-        reachesMostNodes: @escaping @Sendable () -> Bool = { true }, load: @escaping @Sendable () async throws -> Accounts
+        reachesMostNodes: @escaping @Sendable () -> Bool = { true },
+        load: @escaping @Sendable () async throws -> Accounts
     ) {
         self.configured = configured
         (self.nowMs, self.reachesMostNodes) = (nowMs, reachesMostNodes)

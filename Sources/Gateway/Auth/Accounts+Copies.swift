@@ -13,7 +13,8 @@ extension Accounts {
         }
         guard client.cluster?.isSeenAlone != true else {
             throw ClientError.outcomeUnknown(
-                "the change is stored, but at most half of the nodes are within reach, so the gateways of the others may miss it")
+                "the change is stored, but at most half of the nodes are within reach, so the gateways of the others may miss it"
+            )
         }
         return value
     }

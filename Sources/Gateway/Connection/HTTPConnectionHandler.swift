@@ -34,7 +34,9 @@ final class HTTPConnectionHandler: ChannelDuplexHandler, @unchecked Sendable {
     static func install(in channel: any Channel, executor: LoopExecutor, pipeline: CurrentPipeline) throws {
         let handler = HTTPConnectionHandler(channel, executor, pipeline)
         let peer = ConnectionPeer(from: channel.remoteAddress, to: channel.localAddress)
-        let decoder = RequestDecoder(authenticator: pipeline.value.authenticator, peer: peer) { handler.connection.receive($0) }
+        let decoder = RequestDecoder(authenticator: pipeline.value.authenticator, peer: peer) {
+            handler.connection.receive($0)
+        }
         try channel.pipeline.syncOperations.addHandlers(decoder.handlers + [handler])
         try HTTPSNegotiation.install(in: channel, by: pipeline.value.configuration.https)
         handler.isPlain = pipeline.value.configuration.https == nil

@@ -57,7 +57,9 @@ final class RequestHeaders: Sendable {
 
     /// Throws for a head whose host or end a proxy could read differently (RFC 9112, sections 3.2 and 6.1).
     /// - Parameter authority: the host in the target, if it has one.
-    fileprivate init(_ head: HTTPRequestHead, authority: Substring?, authenticator: Authenticator, peer: ConnectionPeer) throws(Problem) {
+    fileprivate init(_ head: HTTPRequestHead, authority: Substring?, authenticator: Authenticator, peer: ConnectionPeer)
+        throws(Problem)
+    {
         guard let method = HTTPRequest.Method(head.method.rawValue) else { throw .notHTTP("its method is no token") }
         var fields = HTTPFields()
         fields.reserveCapacity(head.headers.count)

@@ -166,7 +166,8 @@ extension Operation {
             topicName, .query("from", .words(["latest", "earliest"]), "Where to start. Default: `latest`."),
             .query(
                 "key", .text(1...RecordFilter.bytesMax),
-                "Only the records with exactly this key. While none comes, `position` events advance the stream's position."),
+                "Only the records with exactly this key. While none comes, `position` events advance the stream's position."
+            ),
         ] + Parameter.lastEventID,
         answers: [.events([("record", .record), ("reset", .map(.any))]), unknownTopic, invalidTopic])
 }

@@ -16,7 +16,8 @@ extension Schema {
     ]).named("TransactionCheck")
 
     private static let keepsExpiry = Member.optional(
-        "keep_ttl", .flag, "True keeps the expiry of an existing value. `ttl` then applies only if this creates the key.")
+        "keep_ttl", .flag,
+        "True keeps the expiry of an existing value. `ttl` then applies only if this creates the key.")
 
     private static let write = either(
         values.map { .closed([key, $0, timeToLive, keepsExpiry]) } + [

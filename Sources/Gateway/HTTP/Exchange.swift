@@ -83,7 +83,8 @@ final class Exchange {
         try route.check(query)
         if route.isAdministrative { audited = identity }
         let call = Call(
-            head: head, parameters: parameters, query: query, identity: identity, record: record, channel: channel, admitter: .route(pipeline))
+            head: head, parameters: parameters, query: query, identity: identity, record: record, channel: channel,
+            admitter: .route(pipeline))
         if let grants = identity.grants {
             try (route.resources ?? .closed).authorizeHead(of: call, grants)
             self.grants = grants
@@ -114,7 +115,8 @@ final class Exchange {
         try allowance?.admit(head.headers.bodyBytes ?? 0)
         client = identity.name
         call = Call(
-            head: head, parameters: [], query: try Query(""), identity: identity, record: record, channel: channel, admitter: .sqs(sqs))
+            head: head, parameters: [], query: try Query(""), identity: identity, record: record, channel: channel,
+            admitter: .sqs(sqs))
         return .admitted(readsBody: true)
     }
 

@@ -40,7 +40,9 @@ extension Pipeline {
             }
             return identity
         } catch {
-            guard caller.credential == .none, isOpen, !configuration.trustsHost, !headers.isOfOwnUser else { throw error }
+            guard caller.credential == .none, isOpen, !configuration.trustsHost, !headers.isOfOwnUser else {
+                throw error
+            }
             var problem = error
             let file = configuration.tokenPath.map { "; an administrator's token is in \($0)" } ?? ""
             problem.detail += ". Only the system user who runs this gateway can do without one\(file)"
@@ -55,7 +57,8 @@ extension Pipeline {
         else { return false }
         guard let grants = identity.grants else { return true }
         let asked = Call(
-            head: call.head, parameters: [], query: call.query, identity: identity, record: call.record, channel: call.channel)
+            head: call.head, parameters: [], query: call.query, identity: identity, record: call.record,
+            channel: call.channel)
         return (try? (route.resources ?? .closed).authorizeHead(of: asked, grants)) != nil
     }
 

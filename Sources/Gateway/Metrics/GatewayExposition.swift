@@ -9,7 +9,8 @@ enum GatewayExposition {
     static func text(
         metrics: GatewayMetrics, streams: [StreamFeed] = [], client: [NodeStatistics.Item], nodes: [NodeReport],
         problems: [Diagnosis.Problem]? = nil, groups: [GroupState]? = [], queues: [QueueInfo]? = [],
-        workers: [String: Int]? = nil, backups: BackupStatus? = nil, tokenValidMs: UInt64? = nil, showsNames: Bool = true,
+        workers: [String: Int]? = nil, backups: BackupStatus? = nil, tokenValidMs: UInt64? = nil,
+        showsNames: Bool = true,
         applications: [@Sendable (inout PrometheusText) -> Void] = []
     ) -> String {
         var out = PrometheusText()

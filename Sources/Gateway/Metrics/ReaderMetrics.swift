@@ -13,7 +13,9 @@ struct ReaderMetrics {
             self.write("group", name, .gauge, help, groups.map { ($0.name, value($0)) }, to: &out)
         }
         write("lag_records", "Records that a consumer group has not read.") { $0.lagRecords }
-        write("lag_seconds", "How long the oldest record waits that a consumer group has not read.") { Self.seconds($0.lagMs) }
+        write("lag_seconds", "How long the oldest record waits that a consumer group has not read.") {
+            Self.seconds($0.lagMs)
+        }
     }
 
     func write(_ queues: [QueueInfo], workers: [String: Int]?, to out: inout PrometheusText) {
@@ -25,8 +27,12 @@ struct ReaderMetrics {
         write("ready_messages", help: "Messages of a queue that wait for a worker.") { $0.ready }
         write("in_flight_messages", help: "Messages of a queue that are with a worker.") { $0.inFlight }
         write("delayed_messages", help: "Messages of a queue that wait for the end of a delay.") { $0.delayed }
-        write("dead_letters_total", .counter, help: "Messages that a queue has sent to its dead-letter topic.") { $0.dead }
-        write("lost_records_total", .counter, help: "Unsettled records of a queue that retention has deleted.") { $0.lost }
+        write("dead_letters_total", .counter, help: "Messages that a queue has sent to its dead-letter topic.") {
+            $0.dead
+        }
+        write("lost_records_total", .counter, help: "Unsettled records of a queue that retention has deleted.") {
+            $0.lost
+        }
         write("open_dead_letters", help: "Dead letters that were neither redriven nor discarded.") { $0.deadOpen }
         write("settled_messages", help: "Messages that a queue has finished since its start.") { $0.settled }
         write("paused", help: "1 while a queue is paused.") { $0.isPaused ? 1 : 0 }
@@ -35,9 +41,13 @@ struct ReaderMetrics {
             Self.seconds($0.ready == 0 ? 0 : $0.oldestReadyAgeMs)
         }
         write(
-            "oldest_unsettled_age_seconds", help: "Age of a queue's oldest ready, in-flight or delayed message; 0 if it has none."
+            "oldest_unsettled_age_seconds",
+            help: "Age of a queue's oldest ready, in-flight or delayed message; 0 if it has none."
         ) { Self.seconds($0.oldestUnsettledAgeMs) }
-        write("retention_used_ratio", help: "Share of its topic's retention that a queue's oldest waiting message has used.") {
+        write(
+            "retention_used_ratio",
+            help: "Share of its topic's retention that a queue's oldest waiting message has used."
+        ) {
             $0.retentionUsed
         }
         write("workers", help: "Accounts and addresses that receive from a queue through a gateway.") { queue in

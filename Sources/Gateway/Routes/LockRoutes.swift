@@ -49,7 +49,9 @@ struct LockRoutes {
         }
         let outcome: LockOutcome
         do {
-            outcome = waitMs > 0 ? try await wait.run(for: call, in: services.context, acquire, release: release) : try await acquire()
+            outcome =
+                waitMs > 0
+                ? try await wait.run(for: call, in: services.context, acquire, release: release) : try await acquire()
         } catch is CancellationError { throw wait.hasClientLeft ? Self.abandoned(name) : Problem(.closed) }
         switch outcome {
         case .held(let holder):

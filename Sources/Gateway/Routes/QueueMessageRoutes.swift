@@ -86,7 +86,8 @@ struct QueueMessageRoutes {
             return Self.response(received)
         }
         let wait = LongWait()
-        received = try await wait.run(for: call, in: services.context, { [demand] in try await receiving(demand) }, release: release)
+        received = try await wait.run(
+            for: call, in: services.context, { [demand] in try await receiving(demand) }, release: release)
         if wait.hasClientLeft {
             await release(received)
             received.messages = []

@@ -115,7 +115,8 @@ struct ServiceRoutes {
             client: client.statistics + Credentials.statistics(of: credentials) + ProcessStatistics.items,
             nodes: answers?.statistics ?? [],
             problems: answers.map { ClusterDiagnosis($0).problems } ?? [.gatewayCutOff], groups: answers?.groups,
-            queues: answers?.queues, workers: workers, backups: answers?.backups, tokenValidMs: tokenMs, showsNames: await showsNames.value,
+            queues: answers?.queues, workers: workers, backups: answers?.backups, tokenValidMs: tokenMs,
+            showsNames: await showsNames.value,
             applications: services.extensions.compactMap(\.metrics))
         return .text(text, type: "text/plain; version=0.0.4; charset=utf-8")
     }

@@ -67,7 +67,9 @@ struct TopicRoutes {
         // What the request does not say stays as it is, or is the default of a new topic.
         var wanted = present?.configuration ?? TopicConfiguration().replicated(asIn: services.client.cluster)
         let quota = call.identity.grants == nil ? nil : services.configuration.managedTopics
-        if let quota, present == nil, quota.retentionMsMax < wanted.retentionMs { wanted.retentionMs = quota.retentionMsMax }
+        if let quota, present == nil, quota.retentionMsMax < wanted.retentionMs {
+            wanted.retentionMs = quota.retentionMsMax
+        }
         if let partitions = body.given("partitions") { wanted.partitions = UInt32(partitions.whole) }
         if let factor = body.given("replication_factor") { wanted.replicationFactor = UInt16(factor.whole) }
         if let minInSync = body.given("min_in_sync") { wanted.minInSync = UInt16(minInSync.whole) }

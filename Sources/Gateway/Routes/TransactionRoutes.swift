@@ -74,7 +74,8 @@ struct TransactionRoutes {
         }
         try identity.require(.write, .key, write.key.description)
         switch write {
-        case .put(let key, let value, _), .replace(let key, let value, _): try services.computedKeys.check(value, for: key)
+        case .put(let key, let value, _), .replace(let key, let value, _):
+            try services.computedKeys.check(value, for: key)
         case .increment(let key, let amount, _, _): try services.computedKeys.check(Array("\(amount)".utf8), for: key)
         case .delete: break
         }

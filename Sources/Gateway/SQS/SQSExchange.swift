@@ -69,7 +69,9 @@ final class SQSExchange: Sendable {
     /// Throws unless the request's key still stands for the same identity.
     func authorizeAgain(_ identity: Identity) async throws {
         await lookUpAccounts()
-        guard try findSigner()?.identity == identity else { throw Problem.forbidden("the rights of \(identity.name) have changed") }
+        guard try findSigner()?.identity == identity else {
+            throw Problem.forbidden("the rights of \(identity.name) have changed")
+        }
     }
 
     private func findSigner() throws -> Signer? {

@@ -31,7 +31,8 @@ struct NodeClock {
     init(of core: borrowing Node, storage: StorageEngine) {
         agreed = AgreedTime(stored: storage.fact(.agreedTime))
         let floorMs = max(core.earlierTimeMs, agreed.storedMs ?? 0)
-        storedSteps = StoredSteps.decode(storage.fact(.timeSteps), floorMs: floorMs, waitMs: core.limits.clockLeapWaitMs)
+        storedSteps = StoredSteps.decode(
+            storage.fact(.timeSteps), floorMs: floorMs, waitMs: core.limits.clockLeapWaitMs)
         cluster = ClusterClock(
             of: core.identity.id, limits: core.limits, floorMs: floorMs, isFloorAgreed: agreed.storedMs != nil,
             leads: agreed.leads, steps: storedSteps, at: Self.host)

@@ -65,7 +65,9 @@ package struct ClusterAnswers: Sendable {
         if let later = client.cluster, later.ring?.epoch == known.ring?.epoch { cluster = later }
         // A node that gets no gossip calls the others dead. The view that confirms most of what answers here is the best.
         func missed(by view: ClusterState) -> [NodeID] { heard.filter { view.state(of: $0) ?? .dead == .dead } }
-        if !missed(by: cluster).isEmpty || cluster.ringMembers.contains(where: { [cluster] in cluster.state(of: $0.id) != .alive }) {
+        if !missed(by: cluster).isEmpty
+            || cluster.ringMembers.contains(where: { [cluster] in cluster.state(of: $0.id) != .alive })
+        {
             let views = await client.fromNodes(heard) { client, node throws(ClientError) in
                 try await client.cluster(seenBy: node)
             }
@@ -74,7 +76,9 @@ package struct ClusterAnswers: Sendable {
             }
             // A node that has just started to replace a lost one may be known only to its seed.
             for spare in views.values.flatMap(\.members)
-            where spare.state == .alive && spare.identity.role == .node && cluster.ring?.member(spare.identity.id) == nil {
+            where spare.state == .alive && spare.identity.role == .node
+                && cluster.ring?.member(spare.identity.id) == nil
+            {
                 cluster.members = cluster.members.filter { $0.identity.id != spare.identity.id } + [spare]
             }
         }
@@ -121,7 +125,8 @@ package struct ClusterAnswers: Sendable {
         let restoredTopics = SideTask { try? await client.topicsBeingRestored() }
         let backups = SideTask { try? await BackupStatus(from: client) }
         let isHeldBack = reportingNodes.contains { $0.statistics[.partitionsHeldBack] ?? 0 > 0 }
-        let contents = await ClusterContents(from: client, includesGroups: includesGroups, includesHeldRecords: isHeldBack)
+        let contents = await ClusterContents(
+            from: client, includesGroups: includesGroups, includesHeldRecords: isHeldBack)
         (topics, queues, groups, lateNodes) = (contents.topics, contents.queues, contents.groups, contents.lateNodes)
         (groupsIdleMs, queuePlaces, heldRecords) = (contents.groupsIdleMs, contents.queuePlaces, contents.heldRecords)
         unfinishedRestore = await restore.value

@@ -187,7 +187,8 @@ package struct ClusterDiagnosis {
             if statistics[.storageReadOnly] ?? 0 > 0, statistics[.dataDirectoryLost] ?? 0 == 0 {
                 let contents = DiskContents(statistics, topics: (try? answers.topics.get()) ?? [])
                 return Problem(
-                    .readOnly, "\(label) is read-only, its disk is full or has failed\(contents.clause)\(HoldingReaders(answers).clause)",
+                    .readOnly,
+                    "\(label) is read-only, its disk is full or has failed\(contents.clause)\(HoldingReaders(answers).clause)",
                     fix: "free space, it goes on by itself\(contents.remedy)"
                 )
             }

@@ -17,7 +17,8 @@ struct HoldingReaders {
         }
         let others = UInt64(held.dropFirst(Self.namedMax).count)
         return held.prefix(Self.namedMax).enumerated().map { index, records in
-            let rest = others > 0 && index == Self.namedMax - 1 ? "; so do \(Text.counted(others, "further reader"))" : ""
+            let rest =
+                others > 0 && index == Self.namedMax - 1 ? "; so do \(Text.counted(others, "further reader"))" : ""
             return Problem(
                 .readerHoldsRecords, "\(records.summary), some of it for over seven days\(rest)",
                 fix: "\(records.remedy), or set a limit with 'stormo topic alter \(records.topic) --retention 7d'")
@@ -43,7 +44,8 @@ extension HeldRecords {
     fileprivate var remedy: String {
         switch reader {
         case .queue(let name): return "start a worker, run 'stormo queue delete \(name)'"
-        case .letters(let queue): return "run 'stormo queue redrive \(queue) --all' or 'stormo queue discard \(queue) --all'"
+        case .letters(let queue):
+            return "run 'stormo queue redrive \(queue) --all' or 'stormo queue discard \(queue) --all'"
         case .group(let name):
             let isPlain = name.first != "-" && name.allSatisfy { $0.isLetter || $0.isNumber || "-_./".contains($0) }
             return "start a member, run 'stormo group delete \(isPlain ? name : "NAME")'"

@@ -38,7 +38,8 @@ package struct ZoneLoss {
             notes.append("\(worst): \(Self.remedy(replicas: ring.replicas))")
         } else if ring.isOutdated {
             let first = ring.members.first?.name ?? "the nodes"
-            let fix = "the ring is spread within a minute once all its nodes are alive; if you have aborted that, restart \(first)"
+            let fix =
+                "the ring is spread within a minute once all its nodes are alive; if you have aborted that, restart \(first)"
             problems.append(Problem(.sharedZone, worst, fix: fix))
         }
     }

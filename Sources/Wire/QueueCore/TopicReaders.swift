@@ -64,14 +64,16 @@ package struct TopicReaders: Sendable {
         guard let queue = queue.take(), let definition = queue.definition else { return }
         if let topic = definition.topicID, !definition.policy.ownsTopic {
             let starts = definition.starts.enumerated().map { (UInt32($0), Position(offset: $1)) }
-            positions[topic, default: [:]][.queue(queue.name)] = (queue.positions[definition.id] ?? [:]).merging(starts) {
+            positions[topic, default: [:]][.queue(queue.name)] = (queue.positions[definition.id] ?? [:]).merging(starts)
+            {
                 stored, _ in stored
             }
         }
         let found = queue.letters[definition.id]
         // The states were read first, so they may lack a letter that was closed since.
         let isRecent = found?.version.time.milliseconds ?? 0 >= beganMs
-        if queue.dead[definition.id] ?? 0 > found?.closed.count ?? 0 || isRecent, !definition.ownership.handsOverLetters {
+        if queue.dead[definition.id] ?? 0 > found?.closed.count ?? 0 || isRecent, !definition.ownership.handsOverLetters
+        {
             letters[definition.deadLetterTopic, default: []].append((queue.name, found?.closed ?? ClosedLetters()))
         }
     }

@@ -33,6 +33,18 @@ struct TransactionRoutesTests {
         (0..<count).map(entry).joined(separator: ",")
     }
 
+    @Test func `update keeps the expiry unless it gets a ttl`() async throws {
+        try await withGateway { gateway, _ in
+            let client = gateway.client
+            try await client.put("session", [1], ttlMs: 600_000)
+            let expiryMs = try #require(try await client.get("session")?.expiryMs)
+            try await client.update("session") { _ in .set([2]) }
+            #expect(try await client.get("session").map { $0.value == [2] && $0.expiryMs == expiryMs } == true)
+            try await client.update("session") { _ in .set([3], ttlMs: 6_000_000) }
+            #expect(try await client.get("session")?.expiryMs ?? 0 > expiryMs)
+        }
+    }
+
     @Test func `bad input names its entry and does nothing`() async throws {
         try await withGateway { gateway, receipt in
             _ = try await gateway.client.topic("wide", creating: TopicConfiguration(partitions: 33))

@@ -116,7 +116,8 @@ import Wire
         for node in [3, 4] { cluster.setSync(of: node, toMs: 1_000_000) }
         for number in 0..<8 { _ = put(Key("k\(number)"), at: 3 + number % 2) }
         #expect(cluster.run(forMs: 12_000) { cluster.isWithdrawn(3) && cluster.isWithdrawn(4) })
-        for key in (0..<40).map({ Key("k\($0)") }) where ring.replicas(of: key.token).count(where: { $0.rawValue > 3 }) < 2 {
+        for key in (0..<40).map({ Key("k\($0)") })
+        where ring.replicas(of: key.token).count(where: { $0.rawValue > 3 }) < 2 {
             guard case .error(let refusal)? = put(key, at: 3) else { throw Unexpected() }
             #expect(refusal.code == .notReady && put(key, at: 0)?.type == .writeAnswer)
         }

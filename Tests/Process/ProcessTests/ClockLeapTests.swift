@@ -137,7 +137,9 @@ extension ProcessTests {
             withExtendedLifetime(store) {}
         }
 
-        @Test func `a lock that is taken as the hosts wake lasts, and one from before ends at a confirmation`() async throws {
+        @Test func `a lock that is taken as the hosts wake lasts, and one from before ends at a confirmation`()
+            async throws
+        {
             try await withCluster(faking: 3) { cluster, client, clock in
                 #expect(try await client.acquire("old", owner: "first", ttlMs: 600_000).applied)
                 try clock.set(aheadBySeconds: 7_200, suspendedSeconds: 7_200)
@@ -216,7 +218,9 @@ extension ProcessTests {
                 try await cluster.expect("clock confirm")
                 #expect(try await client.get("old") == nil)
                 #expect(try await client.get("new") != nil)
-                try await eventually("the delay ends", cluster.running) { try await records(client) == ["first", "later"] }
+                try await eventually("the delay ends", cluster.running) {
+                    try await records(client) == ["first", "later"]
+                }
             }
         }
 

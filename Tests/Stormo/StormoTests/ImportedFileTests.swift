@@ -49,7 +49,8 @@ import Wire
     @Test func `strings alone are refused unless the format is given or marked`() async {
         let lines = items(#""true""#, #""\"a\"""#)
         let assumed = await imported(lines)
-        #expect(assumed.values.isEmpty && assumed.problems.count == 1 && assumed.problems[0].contains("bytes or its JSON"))
+        #expect(
+            assumed.values.isEmpty && assumed.problems.count == 1 && assumed.problems[0].contains("bytes or its JSON"))
         let text = await imported(lines, format: .text)
         #expect(text.values == ["true", #""a""#] && text.notes.isEmpty)
         #expect(await imported(items(#""true","values":"text""#, #""\"a\"""#)).values == text.values)

@@ -136,7 +136,11 @@ struct FrameVector: Decodable {
                         hostMs: 1, timeMs: 6, decidedMs: 5, floorMs: 3, isFloorAgreed: true,
                         leads: .init(changedMs: 5, settlesMs: 9, periods: [.init(fromMs: 5, dayMs: 7)])))
             ),
-            ("timeSteps", .timeSteps(TimeSteps(changedMs: 9, steps: [.init(startMs: 5, lengthMs: 4, takenBackMs: 1, settlesMs: 12)]))),
+            (
+                "timeSteps",
+                .timeSteps(
+                    TimeSteps(changedMs: 9, steps: [.init(startMs: 5, lengthMs: 4, takenBackMs: 1, settlesMs: 12)]))
+            ),
             ("peersRequest", .peersRequest),
             (
                 "peers",

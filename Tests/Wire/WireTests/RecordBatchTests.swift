@@ -181,11 +181,13 @@ import Wire
         over.value.append(1)
         #expect(
             refusal([over])
-                == .overLimit(field: "record", found: WireLimits.storedRecordBytesMax + 1, max: WireLimits.storedRecordBytesMax))
+                == .overLimit(
+                    field: "record", found: WireLimits.storedRecordBytesMax + 1, max: WireLimits.storedRecordBytesMax))
         #expect(refusal([largest, largest, largest, largest]) == nil)
         #expect(
             refusal([largest, largest, largest, largest, records[1]])
-                == .overLimit(field: "batch", found: 4 * WireLimits.storedRecordBytesMax + 18, max: WireLimits.batchBytesMax))
+                == .overLimit(
+                    field: "batch", found: 4 * WireLimits.storedRecordBytesMax + 18, max: WireLimits.batchBytesMax))
         #expect(refusal([]) == .invalid(field: "records", found: "none", expected: "at least 1"))
         let header = Record.Header(name: "n", value: [])
         #expect(

@@ -67,11 +67,14 @@ package struct TopicRelay: Sendable {
     /// receivers, so a group goes only once it has been idle for the default retention. Runs until cancelled.
     package func deleteGroups(withPrefix prefix: String, except kept: [String]) async throws {
         try await every(ms: 3_600_000) {
-            try await attempt(orLog: "the groups of removed receivers could not be deleted", logger) { () throws(ClientError) in
+            try await attempt(orLog: "the groups of removed receivers could not be deleted", logger) {
+                () throws(ClientError) in
                 let deleted = try await client.deleteGroups(idleForMs: TopicConfiguration.defaultRetentionMs) {
                     $0.hasPrefix(prefix) && !kept.contains($0)
                 }
-                for group in deleted { logger.notice("deleted group \(group.debugDescription), whose receiver was removed") }
+                for group in deleted {
+                    logger.notice("deleted group \(group.debugDescription), whose receiver was removed")
+                }
             }
         }
     }

@@ -125,7 +125,9 @@ extension Dispatcher {
     /// Only an order's event carries its trace, and a scan can see a new order first.
     private func feed(scanned delivery: Versioned<Delivery>) {
         let order = delivery.value
-        if order.status == .pending, store.nowMs() < order.timestampMs + Int64(OrderTraces.eventWaitMs), !knows(delivery: order.id) {
+        if order.status == .pending, store.nowMs() < order.timestampMs + Int64(OrderTraces.eventWaitMs),
+            !knows(delivery: order.id)
+        {
             traces.withLock { $0.expectEvent(of: order.id, nowMs: SystemClock.monotonicMs) }
         }
         feed(.delivery(delivery))

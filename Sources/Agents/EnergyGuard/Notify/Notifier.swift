@@ -27,7 +27,8 @@ struct Notifier: Service {
             try await withThrowingTaskGroup(of: Void.self) { group in
                 group.addTask { try await listDestinations() }
                 group.addTask {
-                    try await relay.deleteGroups(withPrefix: Destination.groupPrefix, except: destinations.map(\.consumerGroup))
+                    try await relay.deleteGroups(
+                        withPrefix: Destination.groupPrefix, except: destinations.map(\.consumerGroup))
                 }
                 for destination in destinations {
                     let sender = DestinationSender(destination: destination, transports: transports, store: store)
@@ -41,7 +42,8 @@ struct Notifier: Service {
     }
 
     private var relay: TopicRelay {
-        TopicRelay(client: client, topic: EnergyTopics.alerts, deadLetterTopic: EnergyTopics.deadWebhooks, logger: logger)
+        TopicRelay(
+            client: client, topic: EnergyTopics.alerts, deadLetterTopic: EnergyTopics.deadWebhooks, logger: logger)
     }
 
     private func relayAlerts(by sender: DestinationSender) async throws {

@@ -36,7 +36,8 @@ struct ReaderCensus {
     mutating func receive(_ page: OperationResult, _ context: inout NodeContext) {
         guard case .scanned(let answer) = page else { return end(succeeded: Mutation.failedCensusCounts.isOn, context) }
         do throws(WireError) { for item in answer.items { try running?.result.readers.add(item) } } catch {
-            context.note(.error, "the default retention deletes nothing, because a queue or group cannot be read: \(error)")
+            context.note(
+                .error, "the default retention deletes nothing, because a queue or group cannot be read: \(error)")
             return end(succeeded: false, context)
         }
         if answer.resumeAfter == nil { running?.prefixes.removeFirst() }
@@ -45,7 +46,8 @@ struct ReaderCensus {
 
     private mutating func readPage(after: [UInt8], _ context: inout NodeContext) {
         guard let prefix = running?.prefixes.first else { return end(succeeded: true, context) }
-        let scan = ScanRequest(prefix: prefix.bytes, after: after, limit: UInt32(WireLimits.scanItemsMax), keysOnly: false)
+        let scan = ScanRequest(
+            prefix: prefix.bytes, after: after, limit: UInt32(WireLimits.scanItemsMax), keysOnly: false)
         context.start(.scan(scan), key: prefix, for: .readerCensus)
     }
 

@@ -135,8 +135,10 @@ extension PartitionReplicas {
         } else if topic.keepsUnfinished, register.owner == nil, !Mutation.retentionIgnoresReaders.isOn {
             let census = topicReviews.census.result(atMs: context.nowMs)
             let needed = census.map {
-                $0.readers.needs(of: partition.id, in: register.name, from: facts.firstOffset, cuts: primary.configuration.cuts)
-                    .reduce(retention.limit) { min($0, $1.offset) }
+                $0.readers.needs(
+                    of: partition.id, in: register.name, from: facts.firstOffset, cuts: primary.configuration.cuts
+                )
+                .reduce(retention.limit) { min($0, $1.offset) }
             }
             retention.finished = (.appended(min(keptFromMs, census?.cutoffMs ?? .max)), needed)
         } else {
@@ -184,7 +186,9 @@ extension PartitionReplicas {
                 if young?.base == facts.firstOffset { primary.oldestBatch = young }
                 if let needed {
                     primary.holdsOldRecords = needed < oldEnd
-                    first = max(first, min(oldEnd, try context.store.find(.holding(needed), in: id, limit: limit)?.base ?? limit))
+                    first = max(
+                        first,
+                        min(oldEnd, try context.store.find(.holding(needed), in: id, limit: limit)?.base ?? limit))
                 } else if oldEnd > facts.firstOffset {
                     topicReviews.census.request(&context)
                 }

@@ -52,7 +52,8 @@ extension RegisterCoordinator {
             let cell =
                 (TransactionMutation.readIgnoresBase.isOn ? release?.planned : release?.applied(to: found)) ?? found
             // Only the replicas can settle the expiry of a planned value.
-            let isUnsettled = cell.version != found.version && context.steps.endMs(of: cell) ?? .max <= operation.stampMs
+            let isUnsettled =
+                cell.version != found.version && context.steps.endMs(of: cell) ?? .max <= operation.stampMs
             if !isUnsettled || TransactionMutation.readReportsPlannedExpiry.isOn {
                 return show(cell, to: operation, &context)
             }
@@ -229,7 +230,8 @@ extension Operation {
         case .client, .scan, .watchKey, .transaction(.outcome): true
         case .keySetRead: !Mutation.keyWatchSeesIntent.isOn
         case .partition, .election, .topic, .topicReview, .readerCensus, .balance, .ring, .transferPage, .transferKey,
-            .watchPage, .watchSubscribe, .hint, .repairTree, .repairPage, .repairKey, .repairCollect, .expirySweep, .recover,
+            .watchPage, .watchSubscribe, .hint, .repairTree, .repairPage, .repairKey, .repairCollect, .expirySweep,
+            .recover,
             .peer, .transaction, .intent, .timer, .nobody:
             false
         }

@@ -12,7 +12,9 @@ extension RegisterCoordinator {
             context.witness(operation.seen.time)
             operation.versions = []
             guard let fresh = context.freshBallot() else { return ballotsHeld(operation, &context) }
-            guard case .write(let cell) = change.evaluate(current: nil, ballot: fresh, stampMs: operation.stampMs, context.steps)
+            guard
+                case .write(let cell) = change.evaluate(
+                    current: nil, ballot: fresh, stampMs: operation.stampMs, context.steps)
             else {
                 return finish(operation, .failed(.internalError, "an overwrite has no condition to refuse"), &context)
             }

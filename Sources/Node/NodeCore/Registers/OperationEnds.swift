@@ -88,7 +88,8 @@ extension RegisterCoordinator {
             guard let earlier = operations[id], case .write(let change, _) = earlier.goal else { continue }
             var answer = WriteAnswer(applied: true, version: version, expiryMs: nil, current: nil)
             if let version,
-                case .write(let cell) = change.evaluate(current: nil, ballot: version, stampMs: earlier.stampMs, context.steps)
+                case .write(let cell) = change.evaluate(
+                    current: nil, ballot: version, stampMs: earlier.stampMs, context.steps)
             {
                 answer.expiryMs = cell.expiryMs
             }

@@ -67,7 +67,9 @@ extension RegisterCoordinator {
             return
         }
         let newest = operation.newest
-        if let cell = newest?.cell, let expiry = context.steps.endMs(of: cell), expiry > operation.stampMs, operation.answeredMs >= expiry {
+        if let cell = newest?.cell, let expiry = context.steps.endMs(of: cell), expiry > operation.stampMs,
+            operation.answeredMs >= expiry
+        {
             // A replica's clock has passed the expiry and the stamp has not: ask again with a later stamp, so that the
             // key does not flicker between readers.
             operation.stampMs = max(context.stamp().milliseconds, expiry)

@@ -295,7 +295,9 @@ struct RegisterCoordinator {
         }
         guard let ballot = context.freshBallot() else { return ballotsHeld(operation, &context) }
         guard !exceedsBound(ballot.time, of: operation) else { return refusePastBound(operation, &context) }
-        guard case .write(let cell) = change.evaluate(current: nil, ballot: ballot, stampMs: operation.stampMs, context.steps)
+        guard
+            case .write(let cell) = change.evaluate(
+                current: nil, ballot: ballot, stampMs: operation.stampMs, context.steps)
         else {
             return finish(operation, .failed(.internalError, "an overwrite has no condition to refuse"), &context)
         }
@@ -357,7 +359,9 @@ struct RegisterCoordinator {
             newest = kept
         }
         if TransactionMutation.repairDropsIntent.isOn, operation.goal.newestKnown != nil { newest?.intent = nil }
-        if let newest, let expiry = context.steps.endMs(of: newest), expiry > operation.stampMs, operation.answeredMs >= expiry {
+        if let newest, let expiry = context.steps.endMs(of: newest), expiry > operation.stampMs,
+            operation.answeredMs >= expiry
+        {
             // The value expires while it is being looked at: judge it by a later stamp, so that it does not flicker, and
             // under a ballot from after the expiry, so that no change comes in behind that has found it alive.
             operation.stampMs = max(context.stamp().milliseconds, expiry)
@@ -413,7 +417,9 @@ struct RegisterCoordinator {
             compared?.version = accepted.ballot
         }
         if Mutation.setComparesEpoch.isOn { compared = PartitionConfiguration.passed(compared, for: change) }
-        switch change.evaluate(current: compared, ballot: operation.ownVersion, stampMs: operation.stampMs, context.steps) {
+        switch change.evaluate(
+            current: compared, ballot: operation.ownVersion, stampMs: operation.stampMs, context.steps)
+        {
         case .write where exceedsBound(operation.ballot.time, of: operation):
             refusePastBound(operation, over: newest, &context)
         case .write(let cell)

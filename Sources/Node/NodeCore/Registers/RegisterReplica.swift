@@ -177,7 +177,8 @@ struct RegisterReplica {
         guard accepted.cell.intent == nil else { return accepted.cell }
         let isUnpromised = max(promised, promiseFloor.ballot) <= accepted.ballot
         guard isUnpromised || Mutation.expiryListedDespitePromise.isOn else { return accepted.cell }
-        return accepted.cell.judged(atMs: context.wallMs - min(context.wallMs, 2 * context.limits.clockDriftMaxMs), context.steps)
+        return accepted.cell.judged(
+            atMs: context.wallMs - min(context.wallMs, 2 * context.limits.clockDriftMaxMs), context.steps)
     }
 
     /// Why this node does not answer for a key (nil: for a range): its own copy is lost, damaged, or being cleared.

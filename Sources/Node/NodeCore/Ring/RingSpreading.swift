@@ -30,7 +30,8 @@ struct RingSpreading {
 extension RingManager {
     mutating func spreadIfOutdated(_ context: inout NodeContext) {
         guard spreading.isDue(context), let ring = context.ring else { return }
-        context.note(.info, "one zone could hold a majority under the ring of an earlier release, so its keys are spread")
+        context.note(
+            .info, "one zone could hold a majority under the ring of an earlier release, so its keys are spread")
         let change = ChangeRing(change: .replicationFactor(ring.replicationFactor), dryRun: false)
         changeRing(change, for: .own, .oneWay, &context)
     }

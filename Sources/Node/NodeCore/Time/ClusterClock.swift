@@ -400,7 +400,8 @@ package struct ClusterClock: Sendable {
             Statistic.clockLeap.item(pendingLeap?.aheadMs ?? 0),
             Statistic.clockLeapWait.item(pendingLeap?.waitMs ?? 0), Statistic.clockLead.item(max(0, leads.leadMs)),
             Statistic.clockLag.item(max(0, -leads.leadMs)),
-            Statistic.clockOutageDoubted.item(steps.doubtedMs(atMs: nowMs)), Statistic.clockUnknown.item(standing == .unavailable ? 1 : 0),
+            Statistic.clockOutageDoubted.item(steps.doubtedMs(atMs: nowMs)),
+            Statistic.clockUnknown.item(standing == .unavailable ? 1 : 0),
             Statistic.clockAheadAlone.item(aloneMs > leapMsMin ? aloneMs : 0),
         ]
     }

@@ -88,7 +88,9 @@ struct TimerLane {
     /// Why the last round failed.
     private(set) var failure: ErrorMessage?
 
-    init(_ prefix: Key, _ part: TimerPart) { (self.prefix, self.part, position) = (prefix, part, prefix.bytes + [.max]) }
+    init(_ prefix: Key, _ part: TimerPart) {
+        (self.prefix, self.part, position) = (prefix, part, prefix.bytes + [.max])
+    }
 
     var isEmpty: Bool { dueMs == nil }
 

@@ -49,6 +49,7 @@ struct TimerDivision: Equatable {
 extension TimerDivision {
     init(_ context: NodeContext) {
         self.init(
-            leadSign: context.time.settledLeadMs.signum(), boundariesMs: context.steps.boundariesMs(atMs: context.wallMs))
+            leadSign: context.time.settledLeadMs.signum(),
+            boundariesMs: context.steps.boundariesMs(atMs: context.wallMs))
     }
 }

@@ -111,7 +111,9 @@ struct WatchHub {
         switch (page, result) {
         case (.snapshot(_, let page), _): finish(page, of: watch, result, &context)
         case (.sweep(_, let page), .scanned(let answer)):
-            for key in watch.expiries.finish(page, with: answer, context.steps, nowMs: context.wallMs) { watch.reads.enqueue(key) }
+            for key in watch.expiries.finish(page, with: answer, context.steps, nowMs: context.wallMs) {
+                watch.reads.enqueue(key)
+            }
         case (.sweep(_, let page), _):
             watch.expiries.retry(page, atMs: context.stamp().milliseconds + limits.watchRecheckMs)
         }

@@ -73,8 +73,10 @@ struct WatchedExpiries {
             // Sweeps take half of the time at most. The cap is for a sweep that an outage has prolonged.
             pausedUntilMs = nowMs + min(nowMs - min(nowMs, running.start.milliseconds), 10_000)
         }
-        return answer.items.filter { $0.cell.content == .tombstone && (steps.endMs(of: $0.cell) ?? 0) >= running.fromMs }
-            .map(\.key)
+        return answer.items.filter {
+            $0.cell.content == .tombstone && (steps.endMs(of: $0.cell) ?? 0) >= running.fromMs
+        }
+        .map(\.key)
     }
 
     mutating func retry(_ page: Page, atMs: UInt64) {

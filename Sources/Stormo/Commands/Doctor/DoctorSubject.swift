@@ -14,7 +14,8 @@ enum DoctorSubject: String {
         case .readOnly, .diskFull, .outcomeBudget, .slowDisk, .dataDirectoryLost, .damagedData: self = .disks
         case .mergesBehind, .deadSpace: self = .storage
         case .noData, .noPrimary, .notWritable, .underReplicated, .topicsUnknown: self = .topics
-        case .queueUnavailable, .queueWithoutTopic, .queueLosesRecords, .queueNearRetention, .readerHoldsRecords: self = .queues
+        case .queueUnavailable, .queueWithoutTopic, .queueLosesRecords, .queueNearRetention, .readerHoldsRecords:
+            self = .queues
         case .nodePaused, .inSyncFlapping, .slowRequests, .writesSlowed: self = .latency
         case .sharedHost, .sharedZone: self = .redundancy
         case .certificateExpires, .certificateExpired, .credentialsUnusable: self = .certificates

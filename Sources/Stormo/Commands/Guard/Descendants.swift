@@ -26,7 +26,8 @@ struct Descendants {
         guard ProcessStat.read("self")?.id == getpid(), let names = try? Files.names(in: "/proc") else { return nil }
         let processes = names.compactMap { pid_t($0) }.map { (id: $0, session: getsid($0)) }
         var sessions = (earlier?.sessions ?? []).union([getsid(0)])
-        let leaders = processes.filter { $0.id == $0.session }.compactMap { leader -> (id: pid_t, parentSession: pid_t)? in
+        let leaders = processes.filter { $0.id == $0.session }.compactMap {
+            leader -> (id: pid_t, parentSession: pid_t)? in
             guard let parent = read(leader.id)?.parent, parent > 0, parent != getpid() else { return nil }
             return (leader.id, getsid(parent))
         }

@@ -88,7 +88,10 @@ struct TopicCommand: AsyncParsableCommand {
         @Option(help: "Replicas of each partition. A new topic has as many as the keys, and at least 3.")
         var replicationFactor: Int?
         @Option(help: "How few replicas in sync still take publishes; 0 for a majority.") var minInSync: Int?
-        @Option(help: "Age at which records go, finished or not, as in 7d; 0 keeps them. By default they go after 7d, once every queue and group has finished them.") var retention: String?
+        @Option(
+            help:
+                "Age at which records go, finished or not, as in 7d; 0 keeps them. By default they go after 7d, once every queue and group has finished them."
+        ) var retention: String?
         @Option(help: "Size of a partition above which its oldest records may go, as in 10GiB; 0 for no bound.")
         var retentionBytes: String?
         @Option(

@@ -4,12 +4,17 @@ public import Wire
 extension StormoClient {
     /// Nothing records which of a group's letters are open, so a new topic gets no retention.
     package func publish(deadLetter: Record, to topic: String) async throws(ClientError) {
-        _ = try await router.publisher.publish(topic, [deadLetter], creating: TopicConfiguration(retentionMs: 0)).positions()
+        _ = try await router.publisher.publish(topic, [deadLetter], creating: TopicConfiguration(retentionMs: 0))
+            .positions()
     }
 
     /// Deletes the groups whose positions have not been written for `idleMs`, among those that `isIncluded` selects by name.
-    package func deleteGroups(idleForMs idleMs: UInt64, where isIncluded: (String) -> Bool) async throws(ClientError) -> [String] {
-        let (positions, steps, nowMs) = (try await GroupListing(client: self).positions(of: nil), timeSteps, clusterTimeMs)
+    package func deleteGroups(idleForMs idleMs: UInt64, where isIncluded: (String) -> Bool) async throws(ClientError)
+        -> [String]
+    {
+        let (positions, steps, nowMs) = (
+            try await GroupListing(client: self).positions(of: nil), timeSteps, clusterTimeMs
+        )
         var deleted: [String] = []
         for (name, positions) in Dictionary(grouping: positions, by: \.group) where isIncluded(name) {
             let usedMs = positions.map(\.version.time.milliseconds).max() ?? nowMs

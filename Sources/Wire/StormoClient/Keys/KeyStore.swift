@@ -10,7 +10,8 @@ public protocol KeyStore: Sendable {
         _ key: Key, _ value: [UInt8], if condition: Condition, ttlMs: UInt64?
     ) async throws(ClientError) -> WriteAnswer
     /// Sets a key that still has the version of `present`, and keeps its expiry. A refused answer carries what is there.
-    func replaceKeepingExpiry(_ key: Key, with value: [UInt8], of present: VersionedValue) async throws(ClientError) -> WriteAnswer
+    func replaceKeepingExpiry(_ key: Key, with value: [UInt8], of present: VersionedValue) async throws(ClientError)
+        -> WriteAnswer
 }
 
 /// What is to become of a key.
@@ -82,11 +83,15 @@ extension KeyStore {
     }
 
     /// Without transactions, the key gets its remaining time again.
-    public func replaceKeepingExpiry(_ key: Key, with value: [UInt8], of present: VersionedValue) async throws(ClientError) -> WriteAnswer {
+    public func replaceKeepingExpiry(_ key: Key, with value: [UInt8], of present: VersionedValue)
+        async throws(ClientError) -> WriteAnswer
+    {
         try await replace(key, with: value, of: present, nowMs: SystemClock.wallMs)
     }
 
-    fileprivate func replace(_ key: Key, with value: [UInt8], of present: VersionedValue, nowMs: UInt64) async throws(ClientError) -> WriteAnswer {
+    fileprivate func replace(_ key: Key, with value: [UInt8], of present: VersionedValue, nowMs: UInt64)
+        async throws(ClientError) -> WriteAnswer
+    {
         let range = WireLimits.ttlMsRange
         let ttlMs = present.expiryMs.map { min(max($0 - min($0, nowMs), range.lowerBound), range.upperBound) }
         return try await replace(key, with: value, if: .version(present.version), ttlMs: ttlMs)
@@ -119,7 +124,9 @@ extension KeyStore {
 
 extension StormoClient: KeyStore {
     /// Only a transaction keeps the expiry exactly, but it takes neither system keys nor the largest values.
-    public func replaceKeepingExpiry(_ key: Key, with value: [UInt8], of present: VersionedValue) async throws(ClientError) -> WriteAnswer {
+    public func replaceKeepingExpiry(_ key: Key, with value: [UInt8], of present: VersionedValue)
+        async throws(ClientError) -> WriteAnswer
+    {
         guard !key.isSystem, value.count <= WireLimits.valueBytesMax / 2 else {
             return try await replace(key, with: value, of: present, nowMs: timeOfDayMs)
         }

@@ -36,7 +36,9 @@ package struct HeldRecords: Hashable, Sendable {
         let found = await survey.find(behind.map(\.place))
         let cutoffMs = client.clusterTimeMs - TopicConfiguration.defaultRetentionMs
         return Dictionary(grouping: behind, by: \.held).compactMap { held, parts in
-            guard parts.contains(where: { (1..<cutoffMs).contains(found[$0.place]?.appendedMs ?? 0) }) else { return nil }
+            guard parts.contains(where: { (1..<cutoffMs).contains(found[$0.place]?.appendedMs ?? 0) }) else {
+                return nil
+            }
             let bytes = parts.reduce(0.0) {
                 $0 + Double($1.log.bytes) * Double($1.log.highWatermark - $1.place.offset) / Double($1.log.records)
             }

@@ -72,7 +72,8 @@ struct QueueListing: Sendable {
                     let (backlog, messages) = Self.backlog(in: partition, of: queue, nowMs: nowMs)
                     info.partitions.append(backlog)
                     if backlog.lost > queue.states[partition.index]?.lost ?? 0 { info.hasRecentLoss = true }
-                    let isLimited = RetentionUse(topic.configuration, isOwned: queue.definition.policy.ownsTopic).isLimited
+                    let isLimited = RetentionUse(topic.configuration, isOwned: queue.definition.policy.ownsTopic)
+                        .isLimited
                     if isLimited, backlog.ready == nil { info.partitions[index].retentionUsed = nil }
                     guard backlog.ready != nil else { continue }
                     let id = PartitionID(topic: topic.id, index: partition.index)

@@ -23,7 +23,8 @@ extension StormoClient {
         let driftMaxMs = nodeTiming.clockDriftMaxMs
         guard
             let write = LostWrite(
-                message, sentAt: window.start, begunBy: begunBy, driftMaxMs: driftMaxMs, scale: engine.clock.expiryScale)
+                message, sentAt: window.start, begunBy: begunBy, driftMaxMs: driftMaxMs, scale: engine.clock.expiryScale
+            )
         else {
             throw .refused(.invalid, "a write with a condition cannot be retried by its write id")
         }

@@ -3,7 +3,7 @@ import Wire
 extension ClusterState {
     /// Whether the node that says this has lost most of the ring. Then it is itself what is cut off: the others may well have a
     /// quorum among themselves.
-    var isSeenAlone: Bool {
+    package var isSeenAlone: Bool {
         let alive = Set(members.lazy.filter { $0.state == .alive }.map(\.identity.id))
         let ring = ring?.members ?? []
         return !ring.isEmpty && ring.count(where: { alive.contains($0.id) }) * 2 <= ring.count

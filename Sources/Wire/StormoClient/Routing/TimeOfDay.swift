@@ -61,7 +61,9 @@ struct ClockProbe {
 extension Message {
     /// Turns the expiries in a response from the cluster's time into times of day.
     func withExpiries(on scale: ExpiryScale) -> Message {
-        func shifted(_ ms: UInt64?, _ version: Ballot?) -> UInt64? { ms.map { scale.timeOfDayMs(of: $0, setBy: version) } }
+        func shifted(_ ms: UInt64?, _ version: Ballot?) -> UInt64? {
+            ms.map { scale.timeOfDayMs(of: $0, setBy: version) }
+        }
         func shifted(_ cell: Cell) -> Cell {
             var cell = cell
             cell.expiryMs = shifted(cell.expiryMs, cell.version)
@@ -83,7 +85,9 @@ extension Message {
             return .watchAnswer(body)
         case .transacted(var body):
             for index in body.reads.indices { body.reads[index].cell = body.reads[index].cell.map(shifted) }
-            for (index, write) in body.writes.enumerated() { body.writes[index].expiryMs = shifted(write.expiryMs, write.version) }
+            for (index, write) in body.writes.enumerated() {
+                body.writes[index].expiryMs = shifted(write.expiryMs, write.version)
+            }
             return .transacted(body)
         default: return self
         }

@@ -84,7 +84,8 @@ package enum SystemKeys: String, CaseIterable, Sendable {
     package var onFullDisk: FullDiskRule {
         switch self {
         case .topic, .partition, .transactionsEnabled: .always
-        case .lock, .term, .queue, .queueData, .queueLease, .group, .groupMember, .timerPause, .restore, .backup, .gateway:
+        case .lock, .term, .queue, .queueData, .queueLease, .group, .groupMember, .timerPause, .restore, .backup,
+            .gateway:
             .withinAllowance
         case .slot, .outcome, .pendingOutcome, .settingResponse: .forTransactions
         case .response, .timer, .timerID, .scheduleRoom, .deduplication: .deletionsOnly
@@ -96,7 +97,8 @@ package enum SystemKeys: String, CaseIterable, Sendable {
         switch self {
         case .outcome, .queueData, .timerID, .timer: .copied
         case .slot, .queue, .group, .topic, .gateway: .rebuilt
-        case .pendingOutcome, .transactionsEnabled, .response, .settingResponse, .lock, .term, .queueLease, .groupMember, .timerPause,
+        case .pendingOutcome, .transactionsEnabled, .response, .settingResponse, .lock, .term, .queueLease,
+            .groupMember, .timerPause,
             .scheduleRoom, .restore, .partition, .deduplication, .backup:
             .omitted
         }

@@ -29,7 +29,8 @@ package struct LostWrite: Sendable {
     ///   - driftMaxMs: how far any two clocks may be apart, in milliseconds.
     ///   - scale: how the expiries of the cells were converted.
     package init?(
-        _ message: Message, sentAt: HybridTime, begunBy: HybridTime? = nil, driftMaxMs: UInt64, scale: ExpiryScale? = nil
+        _ message: Message, sentAt: HybridTime, begunBy: HybridTime? = nil, driftMaxMs: UInt64,
+        scale: ExpiryScale? = nil
     ) {
         guard let request = Self.overwrite(in: message) else { return nil }
         key = request.key

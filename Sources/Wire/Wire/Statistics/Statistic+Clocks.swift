@@ -24,7 +24,8 @@ extension Statistic {
     package static let peerRoundTrip = Statistic(
         "peer_round_trip_ms", "The round trip within which half of the other nodes have answered lately.")
     package static let clockOutageDoubted = Statistic(
-        "clock_outage_doubted_ms", "The length of a recent outage or suspension that expiries, delays and retention do not count yet.")
+        "clock_outage_doubted_ms",
+        "The length of a recent outage or suspension that expiries, delays and retention do not count yet.")
 
     static let ofClocks = [
         clockCorrection, clockLeap, clockLeapWait, clockLead, clockLag, clockUnknown, clockAheadAlone, peerRoundTrip,

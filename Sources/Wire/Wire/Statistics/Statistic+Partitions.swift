@@ -1,7 +1,8 @@
 extension Statistic {
     package static let partitionsLed = Statistic("partitions_led", "Partitions of which the node is primary.")
     package static let partitionsHeldBack = Statistic(
-        "partitions_held_back", "Partitions that the node leads whose old records wait for a queue or a consumer group.")
+        "partitions_held_back", "Partitions that the node leads whose old records wait for a queue or a consumer group."
+    )
     package static let partitionsUnderReplicated = Statistic(
         "partitions_under_replicated", "Of these, partitions of which a replica is neither in sync nor trails closely.")
     package static let logsDamaged = Statistic(
@@ -25,7 +26,8 @@ extension Statistic {
         "producers_evicted_total", "Producers forgotten early because their tables exceeded their share of memory.")
 
     static let ofPartitions = [
-        partitionsLed, partitionsHeldBack, partitionsUnderReplicated, logsDamaged, recordsDamaged, publishesPaced, publishesWaitingBytes,
+        partitionsLed, partitionsHeldBack, partitionsUnderReplicated, logsDamaged, recordsDamaged, publishesPaced,
+        publishesWaitingBytes,
         publishesSlowed, partitionsWaiting, memoryProducersBytes, producersEvicted,
     ]
 }

@@ -12,7 +12,8 @@ package struct ExpiryScale: Sendable {
 
     /// Whether a converted expiry is that of a write with this version and time to live. The time to live counts from when a node
     /// took the write, which is near its version's time.
-    package func isLifetime(_ ttlMs: UInt64?, of version: Ballot, endingAtMs endMs: UInt64?, driftMaxMs: UInt64) -> Bool {
+    package func isLifetime(_ ttlMs: UInt64?, of version: Ballot, endingAtMs endMs: UInt64?, driftMaxMs: UInt64) -> Bool
+    {
         guard let ttlMs, let endMs else { return ttlMs == nil && endMs == nil }
         let dueMs = version.time.milliseconds + ttlMs
         return timeOfDayMs(of: dueMs - min(dueMs, driftMaxMs), setBy: version) <= endMs

@@ -107,7 +107,9 @@ final class ClockCluster {
     func run(forMs: UInt64, _ check: String = "", aheadMs: ClosedRange<Int64> = .min ... .max, earlyMs: Int64 = .max) {
         for _ in 0..<forMs / Self.stepMs {
             trueMs += Self.stepMs
-            for index in hosts.indices where !hosts[index].isPaused { hosts[index].monotonicMs += Self.stepMs + hosts[index].gainMs }
+            for index in hosts.indices where !hosts[index].isPaused {
+                hosts[index].monotonicMs += Self.stepMs + hosts[index].gainMs
+            }
             for index in hosts.indices {
                 guard let time = step(index), time.standing.isKnown else { continue }
                 let errorMs = Int64(time.wallMs) - Int64(trueMs)
@@ -169,7 +171,9 @@ final class ClockCluster {
             for other in clock.choosePeersToPoll(among: hosts.indices.filter { $0 != index }.map(id)).map(\.index) {
                 guard let peer = hosts[other].clock, !hosts[other].isPaused else { continue }
                 clock.record(peer.steps)
-                clock.record(peer.reading(at: clocks(of: other)), of: id(other), sentMs: nowMs - delayMs(), receivedMs: nowMs + delayMs())
+                clock.record(
+                    peer.reading(at: clocks(of: other)), of: id(other), sentMs: nowMs - delayMs(),
+                    receivedMs: nowMs + delayMs())
             }
         }
         if clock.needsReview(at: clocks(of: index)) { hosts[index].nextPollMs = 0 }

@@ -32,7 +32,8 @@ struct ClockLeases {
     mutating func serve(atMs timeMs: UInt64, steps: TimeSteps, trueMs: UInt64) -> Failure? {
         if trueMs >= nextGrantMs {
             let ttlMs = ttlsMs[dice.pick(0...ttlsMs.count - 1)]
-            leases.append(Lease(versionMs: timeMs, expiryMs: timeMs + ttlMs, trueEndMs: trueMs + ttlMs, slackMs: slackMs))
+            leases.append(
+                Lease(versionMs: timeMs, expiryMs: timeMs + ttlMs, trueEndMs: trueMs + ttlMs, slackMs: slackMs))
             nextGrantMs = trueMs + dice.pick(100...2_000 as ClosedRange<UInt64>)
             if leases.count > 24 { leases.remove(at: dice.pick(0...11)) }
         }

@@ -25,7 +25,8 @@ struct RunCommand: AsyncParsableCommand {
     @Flag(help: "Five to twelve nodes lose some nodes or links.") var outages = false
     @Flag(help: "A zone is cut off, lost and replaced.") var sites = false
     @Flag(help: "Scripts let a cluster age, slow its disks and move its promises.") var drills = false
-    @Flag(help: "Clients watch keys and a prefix beside transactions, expiries and changes of the ring.") var watches = false
+    @Flag(help: "Clients watch keys and a prefix beside transactions, expiries and changes of the ring.") var watches =
+        false
     @Flag(help: "Queues and groups lag behind the default retention.") var readers = false
     @OptionGroup var reduction: ReductionOptions
     @Option(help: "Scenarios at a time.") var jobs = Processors.count

@@ -39,12 +39,14 @@ final class ReaderRun {
         batch.appendedMs = cluster.wallMs - 8 * 86_400_000
         if dice.chance(0.5) { cluster.weather.lostTypes = [.replicaScan, .liveScan] }
         for _ in 0..<Self.count {
-            let response = scene.ask(.produce(Produce(partition: scene.partition, batch: batch)), at: scene.log()?.primary ?? 0)
+            let response = scene.ask(
+                .produce(Produce(partition: scene.partition, batch: batch)), at: scene.log()?.primary ?? 0)
             require(response?.type == .produced, "progress", "a record was not published")
         }
         for _ in 0..<8 {
             cluster.run(forMs: dice.pick(100...3_500 as ClosedRange<UInt64>))
-            require(firstOffset <= needed, "unfinished", "the log begins at \(firstOffset), and a reader needs \(needed)")
+            require(
+                firstOffset <= needed, "unfinished", "the log begins at \(firstOffset), and a reader needs \(needed)")
             cluster.weather.lostTypes = []
             advance(dice.pick(0...readers.count - 1))
             if dice.chance(0.3) { restart(dice.pick(0...cluster.virtualNodes.count - 1)) }
@@ -59,14 +61,17 @@ final class ReaderRun {
         return RunResult(failures: failures, digest: cluster.answersDigest)
     }
 
-    private var firstOffset: Offset { cluster.stores.compactMap { $0.logFacts(scene.partition)?.firstOffset }.max() ?? 0 }
+    private var firstOffset: Offset {
+        cluster.stores.compactMap { $0.logFacts(scene.partition)?.firstOffset }.max() ?? 0
+    }
 
     /// A queue begins without a state.
     private func define(_ number: Int) {
         let (kind, offset) = readers[number]
         if kind != .group {
             let definition = QueueDefinition(
-                id: 1, topic: kind == .queue ? "t" : "other", topicID: kind == .queue ? scene.partition.topic : TopicID(1),
+                id: 1, topic: kind == .queue ? "t" : "other",
+                topicID: kind == .queue ? scene.partition.topic : TopicID(1),
                 deadLetterTopic: kind == .letters ? "t" : "dead", ackWaitMs: 1_000,
                 policy: QueuePolicy(attemptsMax: 1, backoffMs: [], isOrdered: false), starts: [offset])
             put(QueueKey.definition(queue: "r\(number)").key, definition.encoded)
@@ -101,7 +106,8 @@ final class ReaderRun {
     }
 
     private func put(_ key: Key, _ value: [UInt8]) {
-        let request = WriteRequest(key: key, consistency: .quorum, change: .put(value: value, ttlMs: nil, condition: .none))
+        let request = WriteRequest(
+            key: key, consistency: .quorum, change: .put(value: value, ttlMs: nil, condition: .none))
         require(scene.ask(.writeRequest(request))?.type == .writeAnswer, "progress", "\(key) was not stored")
     }
 

@@ -80,7 +80,9 @@ final class SiteRun {
         guard isUpgraded else { return nil }
         var epoch = Epoch.none
         let isSpread = cluster.run(forMs: 60_000) {
-            guard let ring = self.ring, ring.next == nil, exchange(&epoch, with: ring.epoch) != ring.epoch else { return false }
+            guard let ring = self.ring, ring.next == nil, exchange(&epoch, with: ring.epoch) != ring.epoch else {
+                return false
+            }
             return ring.layout.zoneCount == 1 || !ring.isOutdated
         }
         cluster.run(forMs: 1_000)

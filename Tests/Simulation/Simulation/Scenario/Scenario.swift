@@ -81,7 +81,9 @@ package struct Scenario: Sendable {
         skewMs = drawnSkews()
         switch workload {
         case .registers: drawClients()
-        case .timers, .clocks, .retries, .names, .claims, .recoveries, .shapes, .outages, .sites, .drills, .watches, .readers: break
+        case .timers, .clocks, .retries, .names, .claims, .recoveries, .shapes, .outages, .sites, .drills, .watches,
+            .readers:
+            break
         case .logs, .backups:
             drawLogClients()
             drawLostTail()

@@ -47,7 +47,9 @@ final class WatchRun {
     private var cluster: VirtualCluster { scene.cluster }
 
     func run() -> RunResult {
-        if isStormy { (cluster.weather.loss, cluster.weather.duplication) = (dice.pick(0...0.005), dice.pick(0...0.02)) }
+        if isStormy {
+            (cluster.weather.loss, cluster.weather.duplication) = (dice.pick(0...0.005), dice.pick(0...0.02))
+        }
         let changeStep = dice.pick(0...600)
         for step in 0..<400 {
             if step == changeStep { changeRing() }
@@ -136,7 +138,9 @@ final class WatchRun {
         if let number = cell.value(atMs: 0).flatMap(Int64.init(counter:)) {
             isPossible = writes[Int(number)].key == event.key && writes[Int(number)].outcome != .refused
         } else if cell.expiryMs != nil {
-            isPossible = !own.contains { $0.renewed == cell.version && $0.outcome != .refused && $0.outcome != .unknown }
+            isPossible = !own.contains {
+                $0.renewed == cell.version && $0.outcome != .refused && $0.outcome != .unknown
+            }
         } else {
             let outcomes: [Outcome] = [.unknown, .applied(nil), .applied(cell.version)]
             isPossible = cell.version != .zero && own.contains { $0.isDeletion && outcomes.contains($0.outcome) }
@@ -145,7 +149,9 @@ final class WatchRun {
     }
 
     private func compareFinalState(of key: Key) {
-        guard case .readAnswer(let answer)? = scene.ask(.readRequest(ReadRequest(key: key, consistency: .quorum)), at: 1) else {
+        guard
+            case .readAnswer(let answer)? = scene.ask(.readRequest(ReadRequest(key: key, consistency: .quorum)), at: 1)
+        else {
             return require(false, "progress", "\(key) cannot be read")
         }
         for (index, watcher) in watchers.enumerated() {

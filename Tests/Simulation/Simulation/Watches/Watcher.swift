@@ -18,7 +18,9 @@ struct Watcher {
     /// The latest state that it has heard of.
     private(set) var cells: [Key: Cell] = [:]
 
-    init(_ subject: Subject, number: Int) { (self.subject, node, session) = (subject, number % 3, UInt64(number) << 32) }
+    init(_ subject: Subject, number: Int) {
+        (self.subject, node, session) = (subject, number % 3, UInt64(number) << 32)
+    }
 
     /// Takes a response if there is one, and asks again. Returns the events, and whether each goes back behind an earlier one.
     mutating func takeTurn(in scene: TransactionCluster) -> [(item: ScanItem, goesBack: Bool)] {
@@ -46,7 +48,8 @@ struct Watcher {
     private var request: Message {
         switch (subject, sequence) {
         case (.prefix(let prefix), _): .watchRequest(WatchRequest(prefix: prefix, position: position, waitMs: 1_000))
-        case (.keys(let keys), nil): .changeKeySet(ChangeKeySet(session: session, sequence: 0, added: keys, removed: []))
+        case (.keys(let keys), nil):
+            .changeKeySet(ChangeKeySet(session: session, sequence: 0, added: keys, removed: []))
         case (.keys, let sequence?): .keySetRequest(KeySetRequest(session: session, sequence: sequence, waitMs: 1_000))
         }
     }
