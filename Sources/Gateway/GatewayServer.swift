@@ -96,6 +96,7 @@ package struct GatewayServer: Service {
                     await keepCopiesCurrent()
                 }
                 tasks.addTask { await services.accounts.storeUses(in: services.client) }
+                tasks.addTask { await services.accounts.noticeSplits() }
                 tasks.addTask { await abandonRequestsWithoutNodes(of: listener) }
                 await listener.waitUntilDrained(graceMs: configuration.shutdownMs)
                 tasks.cancelAll()

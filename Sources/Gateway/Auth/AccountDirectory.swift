@@ -7,15 +7,17 @@ import WireTransport
 /// Whom a gateway knows: the users of its settings, and those of the cluster as they were a moment ago. While the cluster does not
 /// answer, the gateway goes by what it knew, unless it may be on the smaller side of a split.
 final class AccountDirectory: Sendable {
-    private final class LastRead: Sendable {
-        /// When it began, by the monotonic clock.
-        let ms = Atomic<UInt64>(0)
+    /// When the accounts were last read, and since when that may be too long ago. Times are those of the monotonic clock.
+    private final class Freshness: Sendable {
+        let readMs = Atomic<UInt64>(0)
+        /// Set by a split, and cleared only by a read: the nodes come back within reach before their accounts do.
+        let hasBeenCutOff = Atomic(false)
     }
 
     /// How long the accounts hold without most nodes, in milliseconds. An admitted request may wait for another second.
     private static let cutOffMs: UInt64 = 4_000
 
-    private let lastRead = LastRead()
+    private let freshness = Freshness()
     private let reachesMostNodes: @Sendable () -> Bool
     private let configured: [GatewayUser]
     private let stored: SharedAnswer<KnownAccounts>
@@ -30,11 +32,12 @@ final class AccountDirectory: Sendable {
     ) {
         self.configured = configured
         (self.nowMs, self.reachesMostNodes) = (nowMs, reachesMostNodes)
-        stored = SharedAnswer(maxAgeMs: maxAgeMs, keepsLast: true) { [lastRead] earlier in
+        stored = SharedAnswer(maxAgeMs: maxAgeMs, keepsLast: true) { [freshness] earlier in
             do {
                 let beganMs = SystemClock.monotonicMs
                 let accounts = try await load()
-                lastRead.ms.store(beganMs, ordering: .relaxed)
+                freshness.readMs.store(beganMs, ordering: .relaxed)
+                freshness.hasBeenCutOff.store(false, ordering: .relaxed)
                 return KnownAccounts(accounts, after: earlier)
             } catch let error as AccountError {
                 throw ClientError.refused(.wrongVersion, "\(error)")
@@ -44,11 +47,22 @@ final class AccountDirectory: Sendable {
 
     /// Whether most nodes may have revoked an account that this gateway still knows.
     var isOutdated: Bool {
-        SystemClock.monotonicMs > lastRead.ms.load(ordering: .relaxed) + Self.cutOffMs && !reachesMostNodes()
+        SystemClock.monotonicMs > freshness.readMs.load(ordering: .relaxed) + Self.cutOffMs
+            && (freshness.hasBeenCutOff.load(ordering: .relaxed) || !reachesMostNodes())
+    }
+
+    /// Looks for splits until the task is cancelled. A moment without a connection, as when a node dies, is none.
+    func noticeSplits() async {
+        var misses = 0
+        while (try? await Task.sleep(for: .milliseconds(Self.cutOffMs / 8))) != nil {
+            misses = reachesMostNodes() ? 0 : misses + 1
+            if misses >= 4 { freshness.hasBeenCutOff.store(true, ordering: .relaxed) }
+        }
     }
 
     static var outdated: Problem {
-        Problem(ClientError.noQuorum("this gateway reaches at most half of the nodes, so it cannot check the account"))
+        Problem(
+            ClientError.noQuorum("this gateway has lost at least half of the nodes, so it cannot check the account"))
     }
 
     func isConfigured(_ name: String) -> Bool { configured.contains { $0.name == name } }

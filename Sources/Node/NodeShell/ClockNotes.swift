@@ -4,13 +4,15 @@ import Wire
 /// What the operator hears of a node's clock: a line when something changes, not at every millisecond of it.
 struct ClockNotes {
     private enum Kind {
-        case right, unknown, leap, outvoted, lead
+        case right, unknown, leap, outvoted, outage, lead
     }
+
+    private static let outageMsMin: UInt64 = 60_000
 
     private var last = Kind.right
 
     /// The line for how the time relates to the clocks now; nil when it was said already.
-    mutating func next(_ clock: ClusterClock, of name: String) -> (NoteLevel, String)? {
+    mutating func next(_ clock: ClusterClock, atMs timeMs: UInt64, of name: String) -> (NoteLevel, String)? {
         guard clock.standing != .awaited else { return nil }
         if clock.standing == .unavailable {
             return change(
@@ -30,7 +32,14 @@ struct ClockNotes {
                 "the clock of \(name)'s host is \(Self.distance(aheadMs)) the cluster's time, which \(name) uses; "
                     + "set it right (NTP)")
         }
+        if case let doubtedMs = clock.steps.doubtedMs(atMs: timeMs), doubtedMs >= Self.outageMsMin {
+            return change(
+                to: .outage, .info,
+                "by the hosts' clocks the cluster was off for \(Self.seconds(doubtedMs)), which older keys, locks and delays do not count "
+                    + "yet: set the clocks right (NTP), or run 'stormo clock confirm' if they are")
+        }
         guard clock.leads.leadMs != 0 else {
+            if last == .outage { return change(to: .right, .info, "the probation of the outage has ended") }
             return change(to: .right, .info, "the clock of \(name)'s host agrees with the cluster's time again")
         }
         return change(

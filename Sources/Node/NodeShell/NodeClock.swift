@@ -92,7 +92,7 @@ struct NodeClock {
         if storage.readOnlyReason == nil, let fact = agreed.renew(at: time, leads: cluster.leads) {
             _ = storage.apply(.fact(.agreedTime, fact))
         }
-        return notes.next(cluster, of: name)
+        return notes.next(cluster, atMs: time.wallMs, of: name)
     }
 
     // MARK: The exchange

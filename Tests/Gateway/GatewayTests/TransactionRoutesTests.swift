@@ -36,11 +36,11 @@ struct TransactionRoutesTests {
     @Test func `update keeps the expiry unless it gets a ttl`() async throws {
         try await withGateway { gateway, _ in
             let client = gateway.client
-            try await client.put("session", [1], ttlMs: 600_000)
+            try await client.put("session", "1", ttlMs: 600_000)
             let expiryMs = try #require(try await client.get("session")?.expiryMs)
-            try await client.update("session") { _ in .set([2]) }
+            try await client.update(Key("session")) { _ in .set([2]) }
             #expect(try await client.get("session").map { $0.value == [2] && $0.expiryMs == expiryMs } == true)
-            try await client.update("session") { _ in .set([3], ttlMs: 6_000_000) }
+            try await client.update(Key("session")) { _ in .set([3], ttlMs: 6_000_000) }
             #expect(try await client.get("session")?.expiryMs ?? 0 > expiryMs)
         }
     }

@@ -53,7 +53,7 @@ import Wire
         #expect(evaluate(.acquire(owner: "ann", ttlMs: 5_000), held) == .refuse)
         #expect(evaluate(.renew(token: ballot(99), ttlMs: 5_000), held) == .refuse)
         let later = RegisterChange.renew(token: ballot(100), ttlMs: 9_000).evaluate(
-            current: held, ballot: ballot(200), stampMs: now + 1)
+            current: held, ballot: ballot(200), stampMs: now + 1, TimeSteps())
         #expect(
             later
                 == .write(Cell(version: ballot(200), base: ballot(100), content: .value(bytes), expiryMs: now + 9_001)))
@@ -61,10 +61,10 @@ import Wire
         let after = now + 5_000
         #expect(
             RegisterChange.renew(token: ballot(100), ttlMs: 5_000).evaluate(
-                current: held, ballot: ballot(200), stampMs: after) == .refuse)
+                current: held, ballot: ballot(200), stampMs: after, TimeSteps()) == .refuse)
         #expect(
             RegisterChange.acquire(owner: "bob", ttlMs: 5_000).evaluate(
-                current: held, ballot: ballot(200), stampMs: after) != .refuse)
+                current: held, ballot: ballot(200), stampMs: after, TimeSteps()) != .refuse)
         #expect(
             evaluate(.release(token: ballot(100)), held)
                 == .write(Cell(version: ballot(100), base: ballot(100), content: .tombstone, expiryMs: nil)))

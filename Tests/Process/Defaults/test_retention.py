@@ -39,7 +39,8 @@ def test_the_default_retention_waits_for_readers_and_a_chosen_one_does_not(site)
     with contextlib.ExitStack() as week:
         for server in site.cluster.servers.values():
             week.enter_context(server.slept(8 * 86_400))
-        kit.eventually(lambda: any("clock confirm" in problem["fix"] for problem in site.problems() or ()))
+        kit.eventually(lambda: site.problems() is not None and site.status_of("GET", "/kv/absent") == 404)
+        assert count("chosen") == JOBS
         site.command("clock", "confirm")
         for topic in ("chosen", "unread", "finished", "failed"):
             kit.eventually(lambda topic=topic: count(topic) == 0)

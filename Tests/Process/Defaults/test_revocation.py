@@ -24,7 +24,8 @@ def test_a_waiting_request_gets_nothing_after_its_revocation(site):
             client.create_topic(name, partitions=1)
             client.create_queue(name, name, ack_wait=600)
             waits[name] = begin_to_wait(site.create_token(name), name)
-        kit.eventually(lambda: "stormo_gateway_requests_waiting 6" in site.send("GET", "/metrics").text)
+        # That gauge leaves out the reads of topics.
+        kit.eventually(lambda: "stormo_gateway_requests_waiting 4" in site.send("GET", "/metrics").text)
         site.command("token", "revoke", "revoked")
         time.sleep(PROMISED_SECONDS)
         for name in waits:

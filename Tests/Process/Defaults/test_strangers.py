@@ -13,7 +13,8 @@ NOBODY = 65_534
 @pytest.mark.parametrize("flags", [(), ("--lb",), ("--trust-this-host",)])
 def test_only_the_user_of_stormo_up_needs_no_token(tmp_path, flags):
     def read(user, *options):
-        command = ["curl", "--silent", "--write-out", "\n%{http_code}", *options, f"{url}/kv/absent"]
+        # HAProxy responds with 503 until its first checks have passed.
+        command = ["curl", "--silent", "--retry", "5", "--write-out", "\n%{http_code}", *options, f"{url}/kv/absent"]
         return subprocess.run(command, user=user, cwd="/", capture_output=True, text=True, check=True).stdout.rsplit("\n", 1)
 
     is_trusted = "--trust-this-host" in flags

@@ -193,7 +193,7 @@ package final class MemoryCluster: ApplicationCluster {
             switch write {
             case .put(let key, let value, _): (key, .value(value))
             case .delete(let key): (key, .tombstone)
-            case .increment: preconditionFailure("a cluster in memory has no counters")
+            case .increment, .replace: preconditionFailure("a cluster in memory has no counters, and keeps no expiry")
             }
         }
         precondition(Set(writes.map(\.key)).count == writes.count && writes.count <= 128, "a node would refuse this")

@@ -35,8 +35,7 @@ final class ReaderRun {
             define(number)
         }
         var batch = scene.increment([], publishing: true).batches[0].batch
-        batch.epoch = RecordBatch.restoredEpoch
-        batch.appendedMs = cluster.wallMs - 8 * 86_400_000
+        batch.keepAppendTime(cluster.wallMs - 8 * 86_400_000)
         if dice.chance(0.5) { cluster.weather.lostTypes = [.replicaScan, .liveScan] }
         for _ in 0..<Self.count {
             let response = scene.ask(
