@@ -73,8 +73,8 @@ import Wire
     @Test func `a time to live is honoured`() async {
         let outcome = await imported(
             items(
-                #""v","ttl":60"#, #""v","ttl_sec":1.5"#, #""v","ttl":null"#, #""v","expiresAt":"1970-01-01T00:00:09Z""#)
-        )
+                #""v","ttl":60"#, #""v","ttl_sec":1.5"#, #""v","ttl":null"#, #""v","expiresAt":"1970-01-01T00:00:09Z""#),
+            format: .text)
         #expect(outcome.ttlsMs == [60_000, 1_500, nil, 9_000])
     }
 
@@ -91,7 +91,7 @@ import Wire
     }
 
     @Test func `other unknown fields are reported once`() async throws {
-        let outcome = await imported(items(#""v","comment":1"#, #""w","comment":2"#))
+        let outcome = await imported(items(#""v","comment":1"#, #""w","comment":2"#), format: .text)
         #expect(outcome.values == ["v", "w"])
         #expect(outcome.notes == ["line 1: the field \"comment\" is unknown and is ignored"])
         var input = RecordInput(.documents)
