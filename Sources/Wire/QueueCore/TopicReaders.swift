@@ -4,6 +4,7 @@ package import Wire
 ///
 /// It takes the registers of `SystemKeys.queue` and `SystemKeys.group` in the order of their keys, and keeps a few numbers of each.
 package struct TopicReaders: Sendable {
+    /// What needs records, by its name.
     package enum Reader: Hashable, Sendable {
         case queue(String)
         /// The open dead letters of a queue.

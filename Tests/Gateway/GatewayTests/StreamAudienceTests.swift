@@ -114,12 +114,13 @@ import Wire
             var sent = stream.start
             for block in String(decoding: stream.text, as: UTF8.self).split(separator: "\n\n") where block != ":" {
                 let lines = block.split(separator: "\n")
-                if let data = lines.first(where: { $0.hasPrefix("data: ") }) {
+                if lines[0] != "event: position", let data = lines.first(where: { $0.hasPrefix("data: ") }) {
                     guard let index = due.firstIndex(where: { $0.first?.record.value == Array(data.utf8.dropFirst(6)) })
                     else { throw StreamViolation("\(data.prefix(40)) is not due") }
                     sent[index] = due[index].removeFirst().position.offset + 1
                 }
-                let id = try #require(StreamPosition(String(lines[0].dropFirst(4)), topics: 1)).offsets[0]
+                let idLine = try #require(lines.first { $0.hasPrefix("id: ") })
+                let id = try #require(StreamPosition(String(idLine.dropFirst(4)), topics: 1)).offsets[0]
                 for index in id.indices {
                     let next = due[index].first?.position.offset ?? ends[index]
                     guard sent[index] <= id[index], id[index] <= next else {

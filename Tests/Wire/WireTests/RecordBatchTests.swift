@@ -183,22 +183,23 @@ import Wire
             refusal([over])
                 == .overLimit(
                     field: "record", found: WireLimits.storedRecordBytesMax + 1, max: WireLimits.storedRecordBytesMax))
-        #expect(refusal([largest, largest, largest, largest]) == nil)
+        var quarter = largest
+        quarter.value.removeLast(WireLimits.storedRecordBytesMax - WireLimits.recordBytesMax)
+        #expect(refusal([quarter, quarter, quarter, quarter]) == nil)
         #expect(
-            refusal([largest, largest, largest, largest, records[1]])
-                == .overLimit(
-                    field: "batch", found: 4 * WireLimits.storedRecordBytesMax + 18, max: WireLimits.batchBytesMax))
+            refusal([quarter, quarter, quarter, quarter, records[1]])
+                == .overLimit(field: "batch", found: 4 * WireLimits.recordBytesMax + 18, max: WireLimits.batchBytesMax))
         #expect(refusal([]) == .invalid(field: "records", found: "none", expected: "at least 1"))
-        let header = Record.Header(name: "n", value: [])
+        let (header, most) = (Record.Header(name: "n", value: []), WireLimits.storedHeadersMax)
         #expect(
             refusal([
                 Record(key: nil, value: [], headers: [Record.Header](repeating: header, count: 64), timestampMs: 0)
             ]) == nil)
         #expect(
             refusal([
-                Record(key: nil, value: [], headers: [Record.Header](repeating: header, count: 65), timestampMs: 0)
+                Record(key: nil, value: [], headers: [Record.Header](repeating: header, count: most + 1), timestampMs: 0)
             ])
-                == .overLimit(field: "headers of a record", found: 65, max: 64))
+                == .overLimit(field: "headers of a record", found: most + 1, max: most))
         let long = Record.Header(name: String(repeating: "n", count: 256), value: [])
         #expect(
             refusal([Record(key: nil, value: [], headers: [long], timestampMs: 0)])

@@ -16,6 +16,7 @@ package enum StoredSteps {
         return found ?? TimeSteps()
     }
 
+    /// Returns version 2 of the stored form.
     package static func encode(_ steps: TimeSteps) -> [UInt8] {
         var writer = ByteWriter()
         writer.integer(UInt8(2))

@@ -8,6 +8,7 @@ package struct HeldRecords: Hashable, Sendable {
     /// From the reader's position to the end, on one replica. The records of a partition are taken to be of equal size.
     package let bytes: UInt64
 
+    /// Describes what one reader holds back.
     package init(reader: TopicReaders.Reader, topic: String, bytes: UInt64) {
         (self.reader, self.topic, self.bytes) = (reader, topic, bytes)
     }

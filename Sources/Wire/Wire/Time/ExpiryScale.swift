@@ -3,6 +3,7 @@ package struct ExpiryScale: Sendable {
     private let leadMs: Int64
     private let steps: TimeSteps
 
+    /// With the defaults, expiries stay as they are.
     package init(leadMs: Int64 = 0, steps: TimeSteps = TimeSteps()) { (self.leadMs, self.steps) = (leadMs, steps) }
 
     /// Without a version, the expiry counts as set just now.

@@ -83,7 +83,9 @@ final class ReaderRun {
         if kind != .queue { storePosition(of: number) }
     }
 
+    /// Stores no value twice, as `GivenUpIsGone` demands.
     private func advance(_ number: Int) {
+        guard readers[number].offset < Self.count else { return }
         readers[number].offset = min(Self.count, readers[number].offset + dice.pick(1...6 as ClosedRange<UInt64>))
         storePosition(of: number)
     }
