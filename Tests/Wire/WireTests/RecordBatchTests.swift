@@ -193,11 +193,12 @@ import Wire
         let (header, most) = (Record.Header(name: "n", value: []), WireLimits.storedHeadersMax)
         #expect(
             refusal([
-                Record(key: nil, value: [], headers: [Record.Header](repeating: header, count: 64), timestampMs: 0)
+                Record(key: nil, value: [], headers: [Record.Header](repeating: header, count: most), timestampMs: 0)
             ]) == nil)
         #expect(
             refusal([
-                Record(key: nil, value: [], headers: [Record.Header](repeating: header, count: most + 1), timestampMs: 0)
+                Record(
+                    key: nil, value: [], headers: [Record.Header](repeating: header, count: most + 1), timestampMs: 0)
             ])
                 == .overLimit(field: "headers of a record", found: most + 1, max: most))
         let long = Record.Header(name: String(repeating: "n", count: 256), value: [])
