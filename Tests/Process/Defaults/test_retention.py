@@ -2,6 +2,7 @@
 
 import contextlib
 import re
+import time
 
 import kit
 import stormo
@@ -53,6 +54,8 @@ def test_the_default_retention_waits_for_readers_and_a_chosen_one_does_not(site)
 
         client.ack("waiting", jobs)
         site.command("group", "delete", "audit")
+        # A node lists the readers once a minute.
+        time.sleep(40)
         for topic in ("waiting", "grouped"):
             kit.eventually(lambda topic=topic: count(topic) == 0)
         kit.eventually(lambda: not holders())
