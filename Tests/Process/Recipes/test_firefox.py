@@ -10,9 +10,8 @@ import pytest
 import stormo
 from test_examples import snippets
 
-REPORT = "const report = (key, value) => fetch(`/kv/${key}`, { method: 'PUT', body: JSON.stringify({ value }), headers: %s });" % json.dumps(
-    {"Content-Type": "application/json"}
-)
+REPORT = """const report = (key, value) =>
+    fetch(`/kv/${key}`, { method: "PUT", body: JSON.stringify({ value }), headers: { "Content-Type": "application/json" } });"""
 
 
 @pytest.fixture
