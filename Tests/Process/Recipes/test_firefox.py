@@ -22,7 +22,7 @@ def client(cluster):
 
 @pytest.fixture
 def show(cluster, tmp_path):
-    """Yields a function that opens a page, whose streams go to the first gateway."""
+    """Yields a function that opens a page and returns its proxy, which sends streams to the first gateway."""
 
     def is_listening():
         with contextlib.suppress(httpx.TransportError):
@@ -33,6 +33,7 @@ def show(cluster, tmp_path):
         kit.eventually(is_listening)
         command = ["firefox-esr", "--headless", "--no-remote", "--profile", profile, f"http://127.0.0.1:{port}"]
         processes.append(kit.Process(command, tmp_path / "firefox.log", HOME=str(profile)))
+        return processes[0]
 
     port, profile = kit.free_port(), tmp_path / "profile"
     profile.mkdir()
@@ -55,19 +56,19 @@ def expect(client, key, value):
     kit.eventually(lambda: (entry := client.get(key)) and entry.value == value)
 
 
-def test_a_stream_that_reconnects_before_its_first_event_misses_nothing(cluster, client, show):
+def test_a_stream_that_reconnects_before_its_first_event_misses_nothing(client, show):
     client.create_topic("news", partitions=2)
-    show(
+    proxy = show(
         "",
         """const seen = [], source = new EventSource("/topics/news/stream");
-        source.onopen = () => report("stream", "open");
-        source.onerror = () => report("stream", "cut");
+        source.addEventListener("position", () => report("stream", "open"));
         source.addEventListener("record", (event) => report("seen", (seen.push(JSON.parse(event.data).value), seen)));""",
     )
     expect(client, "stream", "open")
-    cluster.gateways[0].kill()
+    # An `EventSource` would give up at the proxy's 502, so the proxy itself goes.
+    proxy.kill()
     client.publish("news", "meanwhile")
-    cluster.restore()
+    proxy.start()
     expect(client, "seen", ["meanwhile"])
 
 
