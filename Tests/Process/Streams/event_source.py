@@ -60,7 +60,7 @@ class EventSource:
                 name, _, fields[name] = line.partition(": ")
                 continue
             self._retry_seconds = int(fields["retry"]) / 1000 if "retry" in fields else self._retry_seconds
-            if name := fields.get("event"):
+            if (name := fields.get("event")) and name != "position":
                 self.values.append(value_of(name, json.loads(fields["data"])))
             self.last_id, fields = fields.get("id", self.last_id), {}
 

@@ -147,7 +147,7 @@ final class EventStream: Sendable {
         }
     }
 
-    /// The whole events so far.
+    /// The whole events so far, without those that only move the position.
     var events: [Event] {
         guard let text = HTTPAnswer(socket.bytes, isClosed: socket.isClosed)?.text else { return [] }
         var events: [Event] = []
@@ -161,7 +161,7 @@ final class EventStream: Sendable {
                 if line.hasPrefix("event:") { event.name = line.dropFirst(6).trimmingCharacters(in: .whitespaces) }
                 if line.hasPrefix("data:") { event.data += line.dropFirst(5).trimmingCharacters(in: .whitespaces) }
             }
-            if !event.data.isEmpty { events.append(event) }
+            if !event.data.isEmpty, event.name != "position" { events.append(event) }
         }
         return events
     }
