@@ -124,8 +124,9 @@ final class ClockCluster {
                 {
                     require(false, failure.check, "n\(index + 1): \(failure.detail)")
                 }
+                // A step begins up to 1.5 s after the floor of an earlier run.
                 require(
-                    isRecordOlder(byMs: 1_000, on: index) != true, "retention", "n\(index + 1) ages a record too fast")
+                    isRecordOlder(byMs: 2_000, on: index) != true, "retention", "n\(index + 1) ages a record too fast")
                 hosts[index].leads = hosts[index].clock?.leads ?? LeadHistory()
                 require(
                     errorMs - (leastAheadMs ?? errorMs) <= 1_000 || !isTimeSteady, "duration",

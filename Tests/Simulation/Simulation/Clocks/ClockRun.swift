@@ -207,7 +207,11 @@ final class ClockRun {
         cluster.isTimeSteady = false
         cluster.trueMs += UInt64(lengthMs)
         for index in minority { cluster.hosts[index].monotonicMs += UInt64(lengthMs) }
-        cluster.setClocks(of: paused, aheadByMs: -lengthMs)
+        // The others act on their time, so they cannot give it up.
+        for index in paused { cluster.hosts[index].isPaused = true }
+        cluster.run(forMs: ClockCluster.stepMs)
+        for index in paused { cluster.hosts[index].isPaused = false }
+        cluster.setClocks(of: paused, aheadByMs: -lengthMs - Int64(ClockCluster.stepMs))
         cluster.run(forMs: dice.pick(6_000...15_000))
         cluster.setClocks(of: all, aheadByMs: 0)
         cluster.run(forMs: waitMs + 8_000)
