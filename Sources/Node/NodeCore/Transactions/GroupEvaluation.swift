@@ -32,7 +32,9 @@ struct GroupEvaluation {
                 // A release applies the last cell to the stored one.
                 if !TransactionMutation.groupBasesOnMember.isOn { cell.base = found[key]?.cell.version }
                 cells[key] = cell
-                if !TransactionMutation.memberMissesEarlierWrites.isOn { present[key]?.cell = cell }
+                guard !TransactionMutation.memberMissesEarlierWrites.isOn else { continue }
+                present[key]?.cell = cell
+                present[key]?.endMs = cell.expiryMs
             }
         }
         let parts = exchange(&publishes, with: [])
