@@ -60,10 +60,8 @@ final class AccountDirectory: Sendable {
         }
     }
 
-    static var outdated: Problem {
-        Problem(
-            ClientError.noQuorum("this gateway has lost at least half of the nodes, so it cannot check the account"))
-    }
+    static let outdated = ClientError.noQuorum(
+        "this gateway has lost at least half of the nodes, so it cannot check the account")
 
     func isConfigured(_ name: String) -> Bool { configured.contains { $0.name == name } }
 

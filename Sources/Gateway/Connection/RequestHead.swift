@@ -98,6 +98,8 @@ final class RequestHeaders: Sendable {
         peers = [peer] + (ConnectionPeer.forwarded(by: fields).map { [$0] } ?? [])
     }
 
+    var acceptsEventStream: Bool { fields.value(of: .accept)?.lowercased().contains("text/event-stream") == true }
+
     /// See ``ConnectionPeer/isOwnUser``.
     var isOfOwnUser: Bool { peers.allSatisfy(\.isOwnUser) }
 

@@ -27,15 +27,16 @@ package struct Call: Sendable {
         let record: RequestRecord
         let channel: any Channel
         let admitter: Admitter?
+        let mayBeRevoked: Bool
         let atMs = SystemClock.monotonicMs
         /// See ``Call/waiting(atMostMs:_:)``.
         let waitedUs = Atomic<UInt64>(0)
 
         init(
             _ head: RequestHead, _ parameters: [(name: String, value: String)], _ query: Query, _ identity: Identity,
-            _ record: RequestRecord, _ channel: any Channel, _ admitter: Admitter?
+            _ record: RequestRecord, _ channel: any Channel, _ admitter: Admitter?, mayBeRevoked: Bool
         ) {
-            self.admitter = admitter
+            (self.admitter, self.mayBeRevoked) = (admitter, mayBeRevoked)
             (self.head, self.parameters, self.query) = (head, parameters, query)
             (self.identity, self.record, self.channel) = (identity, record, channel)
         }
@@ -45,9 +46,9 @@ package struct Call: Sendable {
 
     init(
         head: RequestHead, parameters: [(name: String, value: String)], query: Query, identity: Identity,
-        record: RequestRecord, channel: any Channel, admitter: Admitter? = nil
+        record: RequestRecord, channel: any Channel, admitter: Admitter? = nil, mayBeRevoked: Bool = false
     ) {
-        admitted = Admitted(head, parameters, query, identity, record, channel, admitter)
+        admitted = Admitted(head, parameters, query, identity, record, channel, admitter, mayBeRevoked: mayBeRevoked)
     }
 
     var head: RequestHead { admitted.head }
@@ -97,6 +98,10 @@ package struct Call: Sendable {
         return try await body()
     }
 
+    /// Whether this gateway cannot check the client's account. An `EventSource` would give up at a 503, so its stream is admitted
+    /// all the same, and gets nothing but a deferral.
+    var mayBeRevoked: Bool { admitted.mayBeRevoked }
+
     /// Throws if the client has lost its rights. A handler that has waited must call it before it responds.
     package func authorizeAgain() async throws {
         guard SystemClock.monotonicMs > admitted.atMs + Self.admissionMs else { return }
@@ -135,7 +140,7 @@ package struct Call: Sendable {
     package func header(_ name: HTTPField.Name) -> String? { head.headers.fields.value(of: name) }
 
     /// Whether the client asks for an event stream as an `EventSource` does, which gives up for good at an error status.
-    var acceptsEventStream: Bool { header(.accept)?.lowercased().contains("text/event-stream") == true }
+    var acceptsEventStream: Bool { head.headers.acceptsEventStream }
 
     /// Behind which event a stream goes on: as browsers say it when they connect again, or as programs say it that cannot set
     /// headers. Nil from the present on.

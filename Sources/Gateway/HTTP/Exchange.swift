@@ -71,7 +71,8 @@ final class Exchange {
         }
         let identity: Identity
         do {
-            identity = try pipeline.identity(of: caller, headers, for: route)
+            identity = try pipeline.identity(
+                of: caller, headers, for: route, isDeferrable: route.isStream && headers.acceptsEventStream)
         } catch {
             // A client that guesses tokens is limited by its address, so it cannot flood the audit log.
             try limitRate(of: nil, route)
@@ -84,7 +85,8 @@ final class Exchange {
         if route.isAdministrative { audited = identity }
         let call = Call(
             head: head, parameters: parameters, query: query, identity: identity, record: record, channel: channel,
-            admitter: .route(pipeline))
+            admitter: .route(pipeline),
+            mayBeRevoked: route.isStream && caller.known.map(pipeline.authenticator.mayBeRevoked) == true)
         if let grants = identity.grants {
             try (route.resources ?? .closed).authorizeHead(of: call, grants)
             self.grants = grants

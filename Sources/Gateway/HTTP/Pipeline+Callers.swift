@@ -32,11 +32,12 @@ extension Pipeline {
     }
 
     /// The identity under which a caller may use a route. Throws 401, 403, or 503 if its account may have been revoked elsewhere.
-    func identity(of caller: Caller, _ headers: RequestHeaders, for route: Route) throws(Problem) -> Identity {
+    /// With `isDeferrable`, the handler deals with that last case; see ``Call/mayBeRevoked``.
+    func identity(of caller: Caller, _ headers: RequestHeaders, for route: Route, isDeferrable: Bool = false) throws(Problem) -> Identity {
         do throws(Problem) {
             let identity = try caller.identity(for: route)
-            if let known = caller.known, authenticator.mayBeRevoked(known), !route.showsClusterState {
-                throw AccountDirectory.outdated
+            if let known = caller.known, authenticator.mayBeRevoked(known), !route.showsClusterState, !isDeferrable {
+                throw Problem(AccountDirectory.outdated)
             }
             return identity
         } catch {
@@ -77,7 +78,8 @@ extension Pipeline {
                 try await authorizeAgain(headers, ticket, for: route, grants: grants)
             }
             defer { accesses.remove(plain.channel, for: key) }
-            try await stream(writer)
+            // A stream whose account cannot be checked ends in good order, as in any other outage.
+            do { try await stream(writer) } catch let problem as Problem where problem.status == .serviceUnavailable {}
         }
     }
 

@@ -81,7 +81,7 @@ final class SQSExchange: Sendable {
         if signature.keyID.hasPrefix(AccessKey.idPrefix) {
             guard let known else { return nil }
             if let (identity, key, use) = known.holder(ofAccessKey: signature.keyID, nowMs: directory.nowMs()) {
-                guard !directory.isOutdated else { throw AccountDirectory.outdated }
+                guard !directory.isOutdated else { throw Problem(AccountDirectory.outdated) }
                 // While a leap is on probation, this host's clock has its date, and a caller may have the one from before.
                 let leads = service.context.client.leads
                 let timeMs = service.context.client.clusterTimeMs

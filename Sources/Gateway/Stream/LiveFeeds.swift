@@ -132,7 +132,12 @@ final class LiveFeeds: Sendable {
     {
         guard error.isOutage, call.acceptsEventStream else { throw Problem(error) }
         reportStall(of: source, error)
-        return .events { writer in try await writer.send(ServerSentEvent.opening(id: id)) }
+        return .events { checked in
+            // This tells the client nothing that needs a right.
+            var writer = checked
+            writer.access = nil
+            try await writer.send(ServerSentEvent.opening(id: id))
+        }
     }
 
     /// Cuts off a client that does not keep up. It can resume.

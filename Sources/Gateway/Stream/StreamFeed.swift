@@ -74,6 +74,7 @@ package final class StreamFeed: Sendable {
     }
 
     private func attach(_ call: Call) async throws(Problem) -> Result<LiveFeed, ClientError> {
+        guard !call.mayBeRevoked else { return .failure(AccountDirectory.outdated) }
         if let running = feeds.attach(to: .application(name)) { return .success(running) }
         // A grant to read permits no creation. Its client gets `reset` if it resumes after the topics were made.
         switch await ends.answer(call.identity.grants == nil) {

@@ -48,6 +48,7 @@ struct TopicStreams: Sendable {
         let slot = try streams.acquire(for: call)
         let openedMs = feeds.client.timeOfDayMs
         do {
+            guard !call.mayBeRevoked else { throw AccountDirectory.outdated }
             let ends = try await ends.answer(topic).get()
             guard let info = ends.info else { throw TopicRoutes.unknown(topic) }
             let (offsets, isReset) = try await beginning(in: info, ends, fromEarliest, lastEventID: call.lastEventID)

@@ -2,6 +2,7 @@
 
 import time
 
+import httpx
 import kit
 import stormo
 
@@ -56,6 +57,9 @@ def test_the_smaller_side_of_a_split_serves_no_stored_account(site):
         time.sleep(PROMISED_SECONDS)
         assert site.status_of("GET", "/kv/key?consistency=one", revoked) == 503
         assert site.status_of("GET", "/metrics", None) == 200
+        headers = {"Authorization": f"Bearer {revoked}", "Accept": "text/event-stream"}
+        stream = httpx.get(f"{site.urls[0]}/watch?key=key", headers=headers, trust_env=False, timeout=40)
+        assert stream.status_code == 200 and "event: put" not in stream.text
         with stormo.Client(site.urls, token=kept) as client:
             assert client.get("key", consistency="one").value == 1
     kit.eventually(lambda: site.status_of("GET", "/kv/key", kept) == 200)
