@@ -33,7 +33,9 @@ extension Pipeline {
 
     /// The identity under which a caller may use a route. Throws 401, 403, or 503 if its account may have been revoked elsewhere.
     /// With `isDeferrable`, the handler deals with that last case; see ``Call/mayBeRevoked``.
-    func identity(of caller: Caller, _ headers: RequestHeaders, for route: Route, isDeferrable: Bool = false) throws(Problem) -> Identity {
+    func identity(of caller: Caller, _ headers: RequestHeaders, for route: Route, isDeferrable: Bool = false)
+        throws(Problem) -> Identity
+    {
         do throws(Problem) {
             let identity = try caller.identity(for: route)
             if let known = caller.known, authenticator.mayBeRevoked(known), !route.showsClusterState, !isDeferrable {

@@ -158,7 +158,7 @@ extension ProcessTests {
             let store = try TestDirectory()
             try await withCluster(faking: 3) { cluster, client, clock in
                 let dueMs = SystemClock.wallMs + Self.hourMs
-                for number in 0..<100 { try await client.put(Key("session/\(number)"), "1", ttlMs: Self.hourMs) }
+                for number in 0..<100 { try await client.put("session/\(number)", "1", ttlMs: Self.hourMs) }
                 #expect(try await client.acquire("lock", owner: "first", ttlMs: 600_000).applied)
                 try await cluster.expect("topic publish t later --delay 1h")
                 try await cluster.expect("topic publish t dated --at \(Timestamp.rfc3339(milliseconds: dueMs))")
