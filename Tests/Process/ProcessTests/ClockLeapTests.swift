@@ -162,8 +162,7 @@ extension ProcessTests {
                 #expect(try await client.acquire("lock", owner: "first", ttlMs: 600_000).applied)
                 try await cluster.expect("topic publish t later --delay 1h")
                 try await cluster.expect("topic publish t dated --at \(Timestamp.rfc3339(milliseconds: dueMs))")
-                var payment = Transaction()
-                payment.increment("balance", by: 1)
+                let payment = Transaction(writes: [.increment(Key("balance"), by: 1)])
                 try await client.transact(payment, idempotencyKey: "payment")
                 func expectNothingEnded(after delayed: String, _ expected: [String]) async throws {
                     try await cluster.expect("topic publish t \(delayed) --delay 1s")
