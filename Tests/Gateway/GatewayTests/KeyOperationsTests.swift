@@ -226,7 +226,10 @@ import Wire
             func events(_ query: String, until last: String, headers: [String] = []) async throws -> String {
                 await (try gateway.begin("GET /watch?prefix=w/\(query)", headers: headers)).receive(until: last)
             }
-            #expect(eventFields("event", in: try await events("&synced=true", until: "event: synced")) == ["synced"])
+            #expect(
+                eventFields("event", in: try await events("&synced=true", until: "event: synced")) == [
+                    "position", "synced",
+                ])
             for name in ["w/a", "w/b"] { try await gateway.client.put(Key(name), [0x31]) }
             let (asked, plain) = (
                 try gateway.begin("GET /watch?prefix=w/&synced=true"), try gateway.begin("GET /watch?prefix=w/")
@@ -238,12 +241,12 @@ import Wire
             try await gateway.client.put(Key("w/c"), [0x31])
             askedText += await asked.receive(until: "w/c")
             plainText += await plain.receive(until: "w/c")
-            #expect(eventFields("event", in: askedText) == ["put", "put", "synced", "put"])
-            #expect(eventFields("event", in: plainText) == ["put", "put", "put"])
+            #expect(eventFields("event", in: askedText) == ["position", "put", "put", "synced", "put"])
+            #expect(eventFields("event", in: plainText) == ["position", "put", "put", "put"])
             let resumed = try await events("&synced=true", until: "w/c", headers: ["Last-Event-ID: \(position)"])
             // A resumed watch may repeat the changes of its last moments, but never the end of its initial state.
             let names = eventFields("event", in: resumed)
-            #expect(names.first == "synced" && Set(names.dropFirst()) == ["put"])
+            #expect(names.starts(with: ["position", "synced"]) && Set(names.dropFirst(2)) == ["put"])
             let lost = try await events("&synced=true", until: "event: synced", headers: ["Last-Event-ID: unknown"])
             #expect(eventFields("event", in: lost) == ["reset", "put", "put", "put", "synced"])
         }

@@ -76,7 +76,15 @@ extension StormoClient {
     /// has no value.
     @discardableResult
     public func touch(_ key: Key, ttlMs: UInt64?) async throws(ClientError) -> VersionedValue? {
-        try await update(key) { stored in stored.map { .set($0.value, ttlMs: ttlMs) } ?? .keep }.value
+        // `update` would keep the expiry for nil.
+        for _ in 0..<16 {
+            guard let stored = try await get(key, consistency: .quorum) else { return nil }
+            let answer = try await replace(key, with: stored.value, if: .version(stored.version), ttlMs: ttlMs)
+            guard answer.applied else { continue }
+            guard let version = answer.version else { return try await get(key, consistency: .quorum) }
+            return VersionedValue(value: stored.value, version: version, expiryMs: answer.expiryMs)
+        }
+        throw .overloaded("others keep changing \(key)")
     }
 
     /// Runs an operation for every item, some at a time. Once the cluster as a whole is unreachable or the client is closed, the items
