@@ -83,7 +83,13 @@ final class AccountDirectory: Sendable {
     /// The cluster's accounts.
     func all() async throws -> KnownAccounts { try await stored.value() }
 
-    /// The same; nil if the cluster has to be asked.
+    /// The cluster's accounts, read anew if they lack what `isKnown` looks for: it may have been made a moment ago.
+    func all(knowing isKnown: (KnownAccounts) -> Bool) async throws -> KnownAccounts {
+        let known = try await stored.value()
+        return isKnown(known) ? known : try await stored.freshValue()
+    }
+
+    /// The cluster's accounts; nil if it has to be asked.
     var allIfKnown: KnownAccounts? { stored.known }
 
     /// Stores the last uses of tokens until the task is cancelled.
@@ -93,26 +99,25 @@ final class AccountDirectory: Sendable {
         }
     }
 
-    /// The user of a name; nil when there is none.
-    func user(_ name: String) async throws -> GatewayUser? {
+    /// The user of a name; nil when there is none. With `isCurrent`, every earlier change of the password counts.
+    func user(_ name: String, isCurrent: Bool = false) async throws -> GatewayUser? {
         if let user = configured.first(where: { $0.name == name }) { return user }
-        return try await stored.value().accounts.user(name)
+        return try await all { !isCurrent && $0.accounts.user(name) != nil }.accounts.user(name)
     }
 
     /// The program's token of a name; nil if there is none or it has expired.
     func token(named name: String) async throws -> Accounts.Token? {
-        try await stored.value().accounts.tokens.first { $0.name == name && !$0.isExpired(nowMs: nowMs()) }
+        let isWanted = { [nowMs] (token: Accounts.Token) in token.name == name && !token.isExpired(nowMs: nowMs()) }
+        return try await all { $0.accounts.tokens.contains(where: isWanted) }.accounts.tokens.first(where: isWanted)
     }
 
     /// What a program's token shows, as far as nothing has to be asked for that; nil when it has.
     func knownCredential(ofToken text: String) -> Credential? {
-        stored.known.map { accounts in
-            accounts.identity(ofToken: text, nowMs: nowMs()).map(Credential.identity) ?? .invalid
-        }
+        stored.known?.identity(ofToken: text, nowMs: nowMs()).map(Credential.identity)
     }
 
     /// Whom a program's token stands for; nil when it is not good.
     func identity(ofToken text: String) async throws -> Identity? {
-        try await stored.value().identity(ofToken: text, nowMs: nowMs())
+        try await all { $0.identity(ofToken: text, nowMs: nowMs()) != nil }.identity(ofToken: text, nowMs: nowMs())
     }
 }

@@ -5,9 +5,14 @@ import WireTransport
 /// Who asks meanwhile waits for the one that is being found.
 final class SharedAnswer<Value: Sendable>: Sendable {
     private struct State {
-        var last: (value: Value, atMs: UInt64)?
+        var last: (value: Value, atMs: UInt64, number: Int)?
         var finding: Task<Value, any Error>?
+        /// How many searches have begun, which is the number of the latest.
+        var begunCount = 0
     }
+
+    /// The pause between two searches for ``freshValue()``, in ms. It bounds the work that any number of callers can cause.
+    private static var pauseMs: UInt64 { 20 }
 
     private let maxAgeMs: UInt64
     private let keepsLast: Bool
@@ -36,23 +41,37 @@ final class SharedAnswer<Value: Sendable>: Sendable {
     }
 
     /// The answer, at most a moment old. Throws what finding it has thrown.
-    func value() async throws -> Value {
-        let nowMs = SystemClock.monotonicMs
-        let (known, finding) = state.withLock { state -> (Value?, Task<Value, any Error>?) in
-            if let last = state.last, nowMs < last.atMs + maxAgeMs { return (last.value, nil) }
-            let task = state.finding ?? Task { [earlier = state.last?.value] in try await find(earlier) }
-            state.finding = task
-            return (nil, task)
+    func value() async throws -> Value { try await value(maxAgeMs: maxAgeMs).value }
+
+    /// The answer of a search that begins after this call.
+    func freshValue() async throws -> Value {
+        let begunCount = state.withLock(\.begunCount)
+        while true {
+            let (value, number) = try await value(maxAgeMs: min(maxAgeMs, Self.pauseMs))
+            if number > begunCount { return value }
+            try await Task.sleep(for: .milliseconds(Self.pauseMs))
         }
-        if let known { return known }
-        guard let finding else { return try await find(latest) }
+    }
+
+    private func value(maxAgeMs: UInt64) async throws -> (value: Value, number: Int) {
+        let nowMs = SystemClock.monotonicMs
+        let (known, finding, number) = state.withLock { state -> (Value?, Task<Value, any Error>?, Int) in
+            if let last = state.last, nowMs < last.atMs + maxAgeMs { return (last.value, nil, last.number) }
+            if state.finding == nil {
+                state.finding = Task { [earlier = state.last?.value] in try await find(earlier) }
+                state.begunCount += 1
+            }
+            return (nil, state.finding, state.begunCount)
+        }
+        if let known { return (known, number) }
+        guard let finding else { return (try await find(latest), number) }
         defer { state.withLock { if $0.finding == finding { $0.finding = nil } } }
         let value: Value
         do { value = try await finding.value } catch {
-            guard keepsLast, let last = state.withLock(\.last?.value) else { throw error }
+            guard keepsLast, let last = latest else { throw error }
             value = last
         }
-        state.withLock { $0.last = (value, SystemClock.monotonicMs) }
-        return value
+        state.withLock { if number >= $0.last?.number ?? 0 { $0.last = (value, SystemClock.monotonicMs, number) } }
+        return (value, number)
     }
 }

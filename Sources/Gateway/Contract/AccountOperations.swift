@@ -5,7 +5,7 @@ extension Operation.Group {
     static let accounts = Operation.Group(
         name: "Users and tokens",
         note:
-            "The accounts of all gateways. A change reaches them within a second. No response here is stored, so `Idempotency-Key` has no effect."
+            "The accounts of all gateways. A new secret works at once, and any other change within a second. No response here is stored, so `Idempotency-Key` has no effect."
     )
 }
 

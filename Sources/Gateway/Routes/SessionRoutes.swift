@@ -33,7 +33,7 @@ struct SessionRoutes {
                 .tooManyRequests, "rate_limited", "Too many attempts to sign in", "wait before the next one",
                 retryAfterSeconds: Int((waitMs + 999) / 1_000))
         }
-        let user = try await services.accounts.user(name)
+        let user = try await services.accounts.user(name, isCurrent: true)
         guard try await services.passwords.check(user, password: password), let user else {
             services.metrics.count(.signInsFailed)
             let claimed = user?.identity ?? Identity(name: name, role: .open)

@@ -62,7 +62,14 @@ final class SQSExchange: Sendable {
     func lookUpAccounts() async {
         let startMs = SystemClock.monotonicMs
         let lookup: Result<KnownAccounts, any Error>
-        do { lookup = .success(try await pipeline.authenticator.accounts.all()) } catch { lookup = .failure(error) }
+        let directory = pipeline.authenticator.accounts
+        let keyID = (try? SignatureV4(authorization: headers.fields[.authorization]))?.keyID ?? ""
+        do {
+            lookup = .success(
+                try await directory.all {
+                    !keyID.hasPrefix(AccessKey.idPrefix) || $0.holder(ofAccessKey: keyID, nowMs: directory.nowMs()) != nil
+                })
+        } catch { lookup = .failure(error) }
         state.withLock { ($0.lookup, $0.lookupMs) = (lookup, SystemClock.monotonicMs - startMs) }
     }
 
@@ -91,6 +98,7 @@ final class SQSExchange: Sendable {
                     hostMs: SystemClock.wallMs)
                 return Signer(identity: identity, signature: signature, secret: key.secret, use: use)
             }
+            if state.withLock({ $0.lookup == nil }) { return nil }
         } else {
             guard let isTrusted = pipeline.isTrusted(.none, headers) ?? known?.accounts.isEmpty else { return nil }
             if isTrusted {

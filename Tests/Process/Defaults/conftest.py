@@ -40,10 +40,7 @@ class Site:
             return self.send(*request, **options).status_code
 
     def create_token(self, name):
-        """Returns a token that both gateways accept."""
-        token = json.loads(self.command("token", "create", name, "--role", "operator", "-o", "json"))["token"]
-        kit.eventually(lambda: all(self.status_of("GET", "/kv/absent", token, gateway) == 404 for gateway in range(2)))
-        return token
+        return json.loads(self.command("token", "create", name, "--role", "operator", "-o", "json"))["token"]
 
     @contextlib.contextmanager
     def full_disks(self):

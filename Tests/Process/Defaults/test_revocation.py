@@ -10,6 +10,15 @@ PROMISED_SECONDS = 5
 PASSWORD = "the password of this test"
 
 
+def test_a_new_secret_works_at_once_on_every_gateway(site):
+    for name in ("first", "second", "third"):
+        token = site.create_token(name)
+        assert [site.status_of("GET", "/kv/absent", token, gateway) for gateway in range(2)] == [404, 404]
+        assert site.status_of("GET", "/kv/absent", token[:-1] + "AB"[token[-1] == "A"]) == 401
+        site.send("PUT", f"/users/{name}-user", json={"role": "client", "password": PASSWORD}).raise_for_status()
+        assert site.send("POST", "/login", None, 1, json={"username": f"{name}-user", "password": PASSWORD}).is_success
+
+
 def test_a_waiting_request_gets_nothing_after_its_revocation(site):
     def begin_to_wait(token, name):
         requests = [
@@ -52,6 +61,7 @@ def test_a_token_and_a_session_end_on_full_disks(site):
 def test_the_smaller_side_of_a_split_serves_no_stored_account(site):
     kept, revoked = site.create_token("kept"), site.create_token("revoked")
     site.client.put("key", 1)
+    assert site.status_of("GET", "/kv/key", revoked) == 200
     with site.cluster.cut([(near, far) for near in ("g1", "n1") for far in ("g2", "n2", "n3")]):
         kit.eventually(lambda: site.status_of("DELETE", "/tokens/revoked", gateway=1) in (204, 404))
         time.sleep(PROMISED_SECONDS)
