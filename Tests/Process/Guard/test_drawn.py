@@ -29,7 +29,8 @@ SHAPES = {
     "orphan": '(timeout 1h bash "$1" &); sleep 12',
     "left behind": 'timeout 1h bash "$1" & until [ -e ready ]; do sleep 0.05; done',
 }
-DAEMON = "setsid --fork sh -c 'echo $$ > daemon; exec sleep 300' 9>&-; until [ -s daemon ]; do sleep 0.05; done"
+# The process is a daemon only once `setsid`, its parent, has exited.
+DAEMON = "setsid --fork sh -c 'echo $$ > daemon; exec sleep 300' 9>&-; echo > detached; until [ -s daemon ]; do sleep 0.05; done"
 SIGNALS = {
     "stormo": [signal.SIGTERM, signal.SIGINT, signal.SIGHUP, signal.SIGKILL, signal.SIGSTOP],
     "group of stormo": [signal.SIGTERM, signal.SIGINT, signal.SIGKILL],
@@ -98,9 +99,9 @@ def play(case, scene):
     assert scene.text("cleaned") or not case.promises_grace, "the step had no time to clean up"
     holder.send_signal(signal.SIGCONT)
     holder.wait(PATIENCE_SECONDS)
-    if daemon := scene.text("daemon"):
+    if scene.text("detached") and (daemon := scene.text("daemon")):
         assert is_running(int(daemon)), "the daemon was stopped"
-    eventually("only the daemon is left", lambda: scene.processes() == [int(pid) for pid in scene.text("daemon").split()])
+    eventually("only the daemon is left", lambda: scene.processes() == [pid for pid in map(int, scene.text("daemon").split()) if is_running(pid)])
 
 
 def test_no_descendant_outlives_its_lease(environment, tmp_path, pytestconfig):

@@ -22,6 +22,8 @@ package struct CommandGuard {
     private var core: GuardCore
     private var terminal: TerminalLoan
     private var lastFound: Descendants?
+    /// Whether a signal of this guard may have orphaned a session. Until then, a session that loses its parent is a daemon.
+    private var hasSignalled = false
 
     /// In a guard process, does the guard's work and exits. Any other process must call it before it opens anything.
     package static func runIfAsked() {
@@ -130,7 +132,7 @@ package struct CommandGuard {
         for output in core.handle(input, nowMs: SystemClock.monotonicMs) {
             switch output {
             case .signalGroup(let number):
-                if [SIGHUP, SIGINT, SIGQUIT, SIGTERM].contains(number) { search() }
+                if [SIGHUP, SIGINT, SIGQUIT, SIGTERM].contains(number) { searchBeforeSignal() }
                 if let group { kill(-group, number) }
             case .terminateAll(let sparesGroup):
                 signalAll([SIGTERM, SIGCONT], ownGroup: sparesGroup ? [SIGCONT] : [SIGTERM, SIGCONT])
@@ -142,11 +144,16 @@ package struct CommandGuard {
         }
     }
 
-    private mutating func search() { lastFound = Descendants.find(after: lastFound) }
+    private mutating func search() { lastFound = Descendants.find(after: hasSignalled ? lastFound : nil) }
+
+    private mutating func searchBeforeSignal() {
+        search()
+        hasSignalled = true
+    }
 
     /// A signal may orphan a session, so a search precedes it. Another finds the processes that began meanwhile.
     private mutating func signalAll(_ numbers: [Int32], ownGroup: [Int32]) {
-        if core.end == nil { search() }
+        searchBeforeSignal()
         if let group { for number in ownGroup { kill(-group, number) } }
         search()
         for target in lastFound?.killArguments(outside: group) ?? [] {

@@ -1,8 +1,8 @@
 import CommandKit
 import Glibc
 
-/// The descendants of this process at one moment, without daemons. A daemon has made a session of its own, and was orphaned before any
-/// search found it. A session whose leader still has its parent, as under `su -c`, is searched from then on.
+/// The descendants of this process at one moment, without daemons. A daemon has made a session of its own, and was orphaned before a
+/// signal was due. A session whose leader still has its parent, as under `su -c`, is searched from then on.
 struct Descendants {
     /// A process as `/proc/PID/stat` describes it.
     struct Entry {
