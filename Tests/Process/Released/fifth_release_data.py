@@ -33,10 +33,10 @@ def open_text(gateway, path):
 
 
 def first_event(gateway, path):
-    """Returns the fields of a stream's first event that has data."""
+    """Returns the fields of a stream's first event that has data, other than `position`."""
     fields = {}
     with open_text(gateway, path) as stream:
-        while (line := stream.readline().decode()) and (line != "\n" or "data" not in fields):
+        while (line := stream.readline().decode()) and (line != "\n" or "data" not in fields or fields["event"] == "position"):
             name, _, value = line.partition(":")
             fields[name] = value.strip()
     return fields
