@@ -114,7 +114,7 @@ struct NodeClock {
 
     /// The steps go first, so that nobody takes this node's time without them.
     func respond(to request: RequestID, on connection: Connection) {
-        if connection.version == Handshake.version, cluster.steps != TimeSteps() {
+        if connection.version > 1, cluster.steps != TimeSteps() {
             connection.send(.timeSteps(cluster.steps), requestID: .oneWay, answer: true)
         }
         connection.send(.timeReading(cluster.reading(at: Self.host)), requestID: request, answer: true)
