@@ -2,7 +2,7 @@
 #     openssl rand -hex 32 > secret && ADMIN_PASS='12 characters or more' docker compose -f deploy/compose.yaml \
 #         --profile fleet --profile energy up
 # The profiles start DroneDispatch and EnergyGuard with simulated drones and meters. Without them only the cluster runs.
-# Set STORMO_ENERGY_TIME_ZONE=Europe/Rome, or the building's days and prices are in UTC.
+# Set STORMO_ENERGY_TIME_ZONE=Europe/Rome, or choose the building's zone on its page.
 # For three gateways, on the ports 8080 to 8082, set GATEWAY_PORTS=8080-8082 and add --scale gateway=3.
 # The containers' own network is safe, so they go without TLS. For several hosts see docs/operations.
 x-service: &service

@@ -70,7 +70,7 @@ def verdict(stormo, folder, case):
     rows = [
         line.split() for line in result.stderr.splitlines() if line.startswith("1  ")
     ]
-    days = {row[1]: float(row[2]) for row in rows if row[1] != "total"}
+    days = {row[1]: float(row[2]) for row in rows if row[1] != "total" and row[2] != "unknown"}
     pairs = [
         (day, days.get(day, 0), case["kwh_by_local_day"].get(day, 0))
         for day in {*days, *case["kwh_by_local_day"]}

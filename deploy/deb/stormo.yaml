@@ -36,6 +36,6 @@ gateway:
   # For other hosts: 0.0.0.0:8080, which speaks HTTPS.
   listen: 127.0.0.1:8080
 
-# If you monitor a building, give its time zone on every host. Without one, its days and prices are in UTC.
+# If you monitor a building, give its time zone on the gateways' hosts, or choose it on its page.
 # energy:
 #   time-zone: Europe/Rome

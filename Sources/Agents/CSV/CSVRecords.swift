@@ -59,7 +59,7 @@ package struct CSVRecords: Sequence, IteratorProtocol {
     private let separator: UInt8
     private var position = Position()
 
-    /// Reads the output of a ``TextDecoder``, which ``append(_:)`` may continue.
+    /// Reads UTF-8, which ``append(_:)`` may continue.
     package init(_ text: [UInt8] = [], separator: UInt8) { (self.text, self.separator) = (text, separator) }
 
     /// The bytes that have not been read. A caller that streams keeps this above the length of the longest record.
@@ -152,7 +152,7 @@ package struct CSVRecords: Sequence, IteratorProtocol {
     }
 
     private static func trimmed(_ bytes: ArraySlice<UInt8>) -> String {
-        let whole = TextDecoder.string(bytes)
+        let whole = String(decoding: bytes, as: UTF8.self)
         guard let first = bytes.first, let last = bytes.last,
             !(0x21...0x7E).contains(first) || !(0x21...0x7E).contains(last)
         else { return whole }

@@ -49,6 +49,7 @@ package enum EnergyGuardApplication: Application {
         addition.routes += SilenceRoutes(energy: energy).routes
         addition.routes += DestinationRoutes(energy: energy).routes
         addition.routes += BuildingRoutes(gateway: gateway, energy: energy).routes
+        addition.routes += ZoneRoutes(energy: energy).routes
         addition.routes += BaselineRoutes(energy: energy).routes
         addition.routes += CalendarRoutes(energy: energy).routes
         addition.streams = [stream]
@@ -59,11 +60,7 @@ package enum EnergyGuardApplication: Application {
         addition.problems = [{ unreadable.problem(of: name) }]
         addition.background = [
             { await migration.run() }, { await unreadable.recheck(in: energy.documents) },
-            {
-                try? await untilReachable(pausesMs: energy.settings.pausesMs, gateway.logger, level: .debug) {
-                    try await energy.storeZone()
-                }
-            },
+            energy.storingZoneOfSetting(),
         ]
         return addition
     }

@@ -4,6 +4,7 @@ extension Table {
     /// Reads a text file that has at least the columns of one of `headers`, in any order and among others. The names are in small
     /// letters, and decide the separator and the row of the header. A last row that is cut short is a row like the others.
     package init(_ source: ByteSource, headers: [[String]]) throws {
+        let source = try TextEncoding.unnamed.decode(source)
         var candidates: [[String]] = []
         for separator in CSVRecords.separators {
             let text = DelimitedText(source, separator: separator)

@@ -67,7 +67,8 @@ final class SQSExchange: Sendable {
         do {
             lookup = .success(
                 try await directory.all {
-                    !keyID.hasPrefix(AccessKey.idPrefix) || $0.holder(ofAccessKey: keyID, nowMs: directory.nowMs()) != nil
+                    !keyID.hasPrefix(AccessKey.idPrefix)
+                        || $0.holder(ofAccessKey: keyID, nowMs: directory.nowMs()) != nil
                 })
         } catch { lookup = .failure(error) }
         state.withLock { ($0.lookup, $0.lookupMs) = (lookup, SystemClock.monotonicMs - startMs) }

@@ -151,10 +151,10 @@ import Wire
     @Test func aBadValueOrClockLeavesTheRestOfTheMessage() throws {
         var agent = try Agent(assigning: "tasmota:p")
         try agent.receive(
-            "tele/p/SENSOR", #"{"Time":"2026-11-16T07:00:00","ENERGY":{"Total":"?","Power":20000}}"#, ms: 0)
+            "tele/p/SENSOR", #"{"Time":"2026-11-16T07:07:00","ENERGY":{"Total":"?","Power":20000}}"#, ms: 0)
         let changes = agent.changes(ms: 0)
         #expect(changes.readings == [Reading(piano: 4, kw: 20, timestampMs: Self.six)])
-        #expect(changes.states["tasmota:p"]?.problem?.contains("60 minutes ahead") == true)
+        #expect(changes.states["tasmota:p"]?.problem?.contains("67 minutes ahead") == true)
     }
 
     @Test func aPhaseThatDiesIsReported() throws {

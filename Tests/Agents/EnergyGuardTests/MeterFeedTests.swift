@@ -34,12 +34,22 @@ struct MeterFeedTests {
         #expect(try read(total: "unavailable") == "-1.0 -2.3 -10.0 230.0 -3600")
         #expect(try read(p: "0x10") == "line 1: p is not a number: \"0x10\"" && read(p: "") == "line 1: p is missing")
         #expect(try read(date: "noon").hasPrefix("line 1: \"noon\" is not a time"))
-        #expect(try read(date: "04/13/2024 08:15").hasSuffix("has the month first: give --month-first"))
+        for date in ["04/13/2024 08:15", "04/12/2024 08:15"] {
+            let refusal = #expect(throws: MeterFileRefusal.self) { try read(date: date) }
+            #expect(refusal?.choices.map(\.flag) == ["--day-first", "--month-first"])
+        }
     }
 
     @Test func powersOfPhasesAreAddedAndTheirVoltagesAreNot() throws {
         let line = #"{"E":{"P":[1,2,4],"U":[230,150,220]},"A+":9}"#
-        #expect(try run([line], ["energy": "a+", "power": "e.p.0+e.p.2", "voltage": "e.u"]) == ["9.0 5.0 - 200.0 0"])
+        #expect(
+            try run([line], ["energy": "a+:kWh", "power": "e.p.0+e.p.2:kW", "voltage": "e.u"]) == ["9.0 5.0 - 200.0 0"])
+    }
+
+    @Test func `a member without a unit is refused`() throws {
+        let refusal = #expect(throws: MeterFileRefusal.self) { try run([#"{"total":9}"#], ["energy": "total"]) }
+        #expect(refusal?.description.contains("--energy total:Wh") == true)
+        #expect(try run([#"{"total":9000}"#], ["energy": "total", "unit": "Wh", "power": "none"])[0].hasPrefix("9.0 "))
     }
 
     @Test func aSummedRegisterContinuesTheNewestReading() throws {
@@ -47,11 +57,11 @@ struct MeterFeedTests {
         let times: [Int64] = [now - 7_200_000, now - 1_800_000]
         let lines = times.map { #"{"timestamp":\#($0),"v":2}"# }
         #expect(
-            try run(lines, ["energy": "none", "power": "v"], after: newest) == [
+            try run(lines, ["energy": "none", "power": "v:kW"], after: newest) == [
                 "7.0 2.0 - - -3600", "8.0 2.0 - - -1800", "past",
             ])
         #expect(
-            try run(lines, ["usage": "v", "every": "30m", "stamps": "end"], after: newest) == [
+            try run(lines, ["usage": "v:kWh", "every": "30m", "stamps": "end"], after: newest) == [
                 "7.0 4.0 - - -3600", "9.0 4.0 - - -1800", "past",
             ])
     }

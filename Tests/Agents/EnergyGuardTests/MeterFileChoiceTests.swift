@@ -28,10 +28,10 @@ struct MeterFileChoiceTests {
     }
 
     private func summary(_ bytes: [UInt8], _ options: MeterFileOptions) throws(MeterFileRefusal) -> MeterFileSummary {
-        try MeterFile(ByteSource(bytes), options: options, nowMs: MeterFiles.nowMs, isPreview: true).summary
+        try MeterFile(ByteSource(bytes), options: options, nowMs: MeterFiles.nowMs).summary
     }
 
-    /// Takes every choice of the first question or refusal, and the first of each later one. Returns how many it took.
+    /// Takes every choice of the first refusal, and the first of each later one. Returns how many it took.
     private func follow(
         _ bytes: [UInt8], _ options: MeterFileOptions, after taken: [MeterFileRefusal.Choice] = [], _ name: String
     )
@@ -40,10 +40,10 @@ struct MeterFileChoiceTests {
         var choices: [MeterFileRefusal.Choice]
         do throws(MeterFileRefusal) {
             let found = try summary(bytes, options)
-            if let shown = taken.last?.meaning.wholeMatch(of: /about (\S+) kWh/).flatMap({ Double($0.1) }) {
+            if let shown = taken.last?.meaning.firstMatch(of: /about (\S+) kWh/).flatMap({ Double($0.1) }) {
                 #expect(abs(shown - found.kwh) <= 0.001 + found.kwh / 10_000, "\(name): \(taken) gives \(found.kwh)")
             }
-            choices = found.questions.first?.choices ?? []
+            choices = []
         } catch {
             #expect(!error.choices.isEmpty, "\(name): \(taken) leads nowhere: \(error)")
             choices = error.choices
@@ -80,13 +80,18 @@ struct MeterFileChoiceTests {
             Array(Data(contentsOf: Self.root.appending(path: "doubtful/\(name).csv"))), MeterFiles.options(flags))
     }
 
+    private func offers(_ name: String, _ flags: [String: String]) -> [String]? {
+        #expect(throws: MeterFileRefusal.self) { try doubtful(name, flags) }?.choices.map(\.flag)
+    }
+
     @Test func `a day that comes twice gets a question, and the other days are read`() throws {
         let flags = ["time-zone": "Europe/Rome", "unit": "kWh"]
         let (asked, added) = (
-            try doubtful("october", flags), try doubtful("october", flags.merging(["same-time": "add"]) { $1 })
+            try doubtful("october", flags.merging(["same-time": "skip"]) { $1 }),
+            try doubtful("october", flags.merging(["same-time": "add"]) { $1 })
         )
-        #expect(asked.questions.flatMap(\.choices).map(\.flag) == ["--same-time add", "--same-time skip"])
-        #expect(asked.skipped == 2 && added.skipped == 0 && added.questions.isEmpty)
+        #expect(offers("october", flags) == ["--same-time add", "--same-time skip"])
+        #expect(asked.skipped == 2 && added.skipped == 0)
         let differing = zip(asked.floors[0].days, added.floors[0].days).filter { $0.kwh != $1.kwh }.map(\.1.date)
         #expect(differing == ["2025-10-26"])
         let text = try String(contentsOf: Self.root.appending(path: "doubtful/october.csv"), encoding: .utf8)
@@ -115,8 +120,7 @@ struct MeterFileChoiceTests {
         let rows = (0..<48).map { "2026-11-\(16 + $0 / 24) \($0 % 24):00,\(5_000 + 2 * $0)" }
         let text =
             "Time,Meter reading (kWh)\n" + (rows + rows[10..<22].map { $0 + ".5" }).joined(separator: "\n") + "\n"
-        let found = try MeterFiles.read(text).summary
-        #expect(found.kwh == 94 && found.questions.flatMap(\.choices).map(\.flag) == ["--same-time skip"])
+        #expect(MeterFiles.refusal(text).hasSuffix("give --same-time skip (about 94.0 kWh)"))
         #expect(MeterFiles.refusal(text, ["same-time": "add"]).contains("only intervals can be added"))
     }
 
@@ -131,21 +135,15 @@ struct MeterFileChoiceTests {
     }
 
     @Test func `whole days beside an unused register do not prove that times are starts`() throws {
-        let found = try doubtful("register-and-usage", ["time-zone": "Europe/Vienna", "unit": "kWh"])
-        #expect(found.questions.flatMap(\.choices).map(\.flag) == ["--stamps start", "--stamps end"])
+        #expect(
+            offers("register-and-usage", ["time-zone": "Europe/Vienna", "unit": "kWh"]) == [
+                "--stamps start", "--stamps end",
+            ])
     }
 
     @Test func `dates with spaces are read`() throws {
         let rows = (0..<48).map { "\(12 + $0 / 24) 01 2021;\($0 % 24):00;\(1 + $0 % 2),5\n" }
         let days = try MeterFiles.read("Date;Time;Usage (kWh)\n" + rows.joined()).summary.floors[0].days
         #expect(days.map(\.date) == ["2021-01-12", "2021-01-13"] && days.map(\.kwh) == [48, 48])
-    }
-
-    @Test(arguments: [("Z", "UTC", false), ("", "UTC", false), ("+02:00", "UTC", true), ("", "Europe/Rome", true)])
-    func `a building without a zone is pointed out unless the file is in UTC`(offset: String, zone: String, warns: Bool)
-        throws
-    {
-        let text = "Start,Usage (kWh)\n" + (0..<8).map { "2026-06-16T0\($0):00:00\(offset),\($0 % 2).5\n" }.joined()
-        #expect(try MeterFiles.read(text, ["time-zone": zone]).summary.warningsWithoutZone.isEmpty != warns)
     }
 }

@@ -110,7 +110,9 @@ struct MeterFileCorpusTests {
 
     @Test func exportAndASagOfOnePhaseAreKept() throws {
         #expect(try read("samples/fluvius.csv", ["time-zone": "Europe/Brussels"]).summary.floors[0].exportedKwh == 10.8)
-        for flags in [[:], ["voltage": "ENERGY.Voltage.0+ENERGY.Voltage.1+ENERGY.Voltage.2"]] {
+        for flags in [
+            [:], ["energy": "ENERGY.Total:kWh", "voltage": "ENERGY.Voltage.0+ENERGY.Voltage.1+ENERGY.Voltage.2"],
+        ] {
             let readings = try read("samples/tasmota-three-phases.jsonl", flags).allReadings()
             #expect(readings.contains { $0.phases.map(\.volt) == [231, 150, 230] })
             #expect(readings.allSatisfy { $0.volt ?? .infinity < 240 })

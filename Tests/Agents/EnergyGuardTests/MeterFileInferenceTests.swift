@@ -67,13 +67,14 @@ struct MeterFileInferenceTests {
     }
 
     @Test func intervalsAddUpToARegisterThatStandsStillInGaps() throws {
+        let starts = ["usage": "e:kWh", "stamps": "start"]
         #expect(
-            try texts([(0, "1"), (1, "1"), (5, "3")]) == [
-                "0.0:0.0:1.0", "1.0:1.0:1.0", "2.0:2.0:1.0", "5.0:2.0:3.0", "6.0:5.0:3.0", "Nothing shows wheth",
+            try texts([(0, "1"), (1, "1"), (5, "3")], starts) == [
+                "0.0:0.0:1.0", "1.0:1.0:1.0", "2.0:2.0:1.0", "5.0:2.0:3.0", "6.0:5.0:3.0",
                 "3 intervals have no",
             ])
         #expect(
-            try texts([(0, "1"), (1, "1e9"), (2, "1")]).prefix(4) == [
+            try texts([(0, "1"), (1, "1e9"), (2, "1")], starts).prefix(4) == [
                 "0.0:0.0:1.0", "1.0:1.0:1.0", "2.0:1.0:1.0", "3.0:2.0:1.0",
             ])
     }
@@ -87,7 +88,9 @@ struct MeterFileInferenceTests {
         let ends = (1...96).map { (hours: Double($0) / 4, cells: "0.25") }
         #expect(try texts(ends).first == "0.0:0.0:1.0" && texts(ends).last == "24.0:24.0:1.0")
         #expect(try texts(ends, ["usage": "e:kWh", "stamps": "start"]).last == "24.25:24.0:1.0")
-        #expect(try texts([(0, "")] + ends).first == "0.25:0.0:1.0", "the row of midnight is there, and empty")
+        #expect(
+            MeterFiles.offers(table("time,e", [(0, "")] + ends), ["usage": "e:kWh"]).count == 2,
+            "the row of midnight is there, and empty")
     }
 
     @Test func aDayOfUTCMayAlsoBeALocalDayOfEndTimes() {
@@ -105,9 +108,10 @@ struct MeterFileInferenceTests {
     }
 
     @Test func negativeIntervalsAreExportUnlessTheyAreAnErrorCode() throws {
-        let net = try MeterFiles.read(hourly("time,Net usage (kWh)", [2, -0.5, 3, -1.5, 1])).summary
+        let net = try MeterFiles.read(hourly("time,Net usage (kWh)", [2, -0.5, 3, -1.5, 1]), ["stamps": "start"])
+            .summary
         #expect(net.floors[0].kwh == 6 && net.floors[0].exportedKwh == 2)
-        let faulty = try MeterFiles.read(hourly("time,Usage (kWh)", [2, -1, 3, -1, 1])).summary
+        let faulty = try MeterFiles.read(hourly("time,Usage (kWh)", [2, -1, 3, -1, 1]), ["stamps": "start"]).summary
         #expect(faulty.floors[0].kwh == 6 && faulty.floors[0].exportedKwh == nil && faulty.skipped == 2)
     }
 
@@ -115,7 +119,6 @@ struct MeterFileInferenceTests {
         let usage = hourly("End,E (Wh)", [500, 900, 400, 800, 300, 700])
         let register = hourly("time,Total", (0..<20).map { 900 + Double($0) })
         for (text, flags, reason) in [
-            (usage, ["energy": "E (Wh)"], "goes up and down"), (register, ["usage": "Total"], "only rises"),
             (usage, ["power": "E (Wh)"], "is in Wh, but --power names power"),
             (usage, ["every": "15m"], "last 1h"), (usage, ["usage": "F"], "has no column \"F\""),
             (register, ["energy": "Total:bushel"], "after a colon"), (register, ["energy": "Total:W"], "after a colon"),
@@ -124,6 +127,15 @@ struct MeterFileInferenceTests {
         ] as [(String, [String: String], String)] {
             #expect(MeterFiles.refusal(text, flags).contains(reason), "\(flags)")
         }
+    }
+
+    @Test func `a flag overrules the shape of the values with a warning`() throws {
+        let added = try MeterFiles.read(hourly("End,Total", (0..<20).map { 900 + Double($0) }), ["usage": "Total:kWh"])
+            .summary
+        #expect(added.kwh == 18_190 && added.warnings.joined().contains("only rises"))
+        let register = try MeterFiles.read(hourly("End,E (Wh)", [500, 900, 400, 800, 300, 700]), ["energy": "E (Wh)"])
+            .summary
+        #expect(register.warnings.joined().contains("goes up and down"))
     }
 
     @Test(arguments: [["usage": "E (Wh):kWh"], ["unit": "kWh"], ["unit": "kWh", "stamps": "start"]])
@@ -145,13 +157,13 @@ struct MeterFileInferenceTests {
     @Test func aTitleOverMergedCellsAppliesToEachColumn() throws {
         let text =
             ",Levering,,Teruglevering,\nDatum,Stand dal,Stand piek,Stand dal,Stand piek\n2026-01-13,500,700,100,200\n2026-01-14,503,704,101,201\n"
-        let floor = try MeterFiles.read(text).summary.floors[0]
+        let floor = try MeterFiles.read(text, ["unit": "kWh"]).summary.floors[0]
         #expect(floor.kwh == 7 && floor.exportedKwh == 2)
     }
 
     @Test func namesMayContainColonsAndPlusSigns() throws {
-        let text = table("time,1-0:1.29.1,A+ (low: night)", [(0, "500,100"), (1, "250,150")])
-        #expect(try MeterFiles.read(text, ["usage": "1-0:1.29.1"]).summary.floors[0].kwh == 750)
+        let text = table("start,1-0:1.29.1,A+ (low: night)", [(0, "500,100"), (1, "250,150")])
+        #expect(try MeterFiles.read(text, ["usage": "1-0:1.29.1", "unit": "kWh"]).summary.floors[0].kwh == 750)
         #expect(try MeterFiles.read(text, ["usage": "1-0:1.29.1+a+ (low: night):Wh"]).summary.floors[0].kwh == 1)
     }
 
@@ -171,7 +183,7 @@ struct MeterFileInferenceTests {
     @Test func theHourThatComesTwiceIsPlacedHoweverTheRowsAreSorted() throws {
         let rows = ["01:30,1", "02:00,2", "02:30,3", "02:00,4", "02:30,5", "03:00,6"].map { "2025-10-26 \($0)\n" }
         for order in [rows, rows.reversed(), rows.sorted(), rows.sorted(by: >)] {
-            let file = try MeterFiles.read("t,e\n" + order.joined(), ["energy": "e", "time-zone": "Europe/Rome"])
+            let file = try MeterFiles.read("t,e\n" + order.joined(), ["energy": "e:kWh", "time-zone": "Europe/Rome"])
             #expect(try file.allReadings().map(\.kwh) == [1, 2, 3, 4, 5, 6], "\(order)")
         }
     }

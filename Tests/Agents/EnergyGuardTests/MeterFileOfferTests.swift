@@ -16,7 +16,8 @@ struct MeterFileOfferTests {
                 Issue.record("\(flags) leads nowhere: \(error)")
                 return []
             }
-            return error.choices.flatMap {
+            // The page and the terminal let these replace the flag that names the column.
+            return error.choices.filter { $0.option != "mean-power" }.flatMap {
                 outcomes(text, flags.merging([$0.option: $0.value]) { $1 }, depth: depth + 1)
             }
         }
@@ -31,7 +32,9 @@ struct MeterFileOfferTests {
         var random = SplitMix64(seed: seed)
         let wh = (0..<48).map { _ in (0..<2).map { _ in Int.random(in: 200...1_300, using: &random) } }
         let cells: [(Int) -> String] = [{ "\($0)" }, { "\($0).01" }, { "\(Double($0) / 1_000)" }]
-        let ends = outcomes(twoHomes(wh, cell: cells[Int(seed % 3)])).filter { !$0.flags.joined().contains(":kWh") }
+        let ends = outcomes(twoHomes(wh, cell: cells[Int(seed % 3)])).filter {
+            $0.flags.contains(seed % 3 == 2 ? "kWh" : "Wh")
+        }
         let totals = (0..<2).map { home in Double(wh.reduce(0) { $0 + $1[home] }) / 1_000 }
         #expect(totals.allSatisfy { total in ends.contains { abs($0.kwh - total) < 0.01 } }, "\(ends)")
         #expect(
@@ -39,10 +42,9 @@ struct MeterFileOfferTests {
             "\(ends)")
     }
 
-    @Test func `a column that is named without a unit is in kWh, with a warning`() throws {
+    @Test func `a column that is named without a unit is refused`() {
         let text = twoHomes((0..<48).map { [400 + $0 % 2 * 200, $0 % 5] }) { "\($0)" }
-        let summary = try MeterFiles.read(text, ["usage": "Cottage"]).summary
-        #expect(summary.floors[0].kwh == 24_000 && summary.warnings.joined().contains("a mean of 500.0 kW"))
+        #expect(MeterFiles.refusal(text, ["usage": "Cottage"]).contains("--unit Wh (about 24.0 kWh)"))
     }
 
     /// Three rows a minute for an hour.

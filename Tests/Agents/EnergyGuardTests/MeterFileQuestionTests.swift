@@ -31,9 +31,9 @@ struct MeterFileQuestionTests {
         var text: String { "Time,\(header)\n" + rows.map { "\($0.time),\($0.cells)\n" }.joined() }
     }
 
-    /// The energy up to each reading from the one before; nil if the import asks or refuses.
+    /// The energy up to each reading from the one before; nil if the import refuses.
     private func energies(_ text: String) throws -> [Int64: Double]? {
-        guard let file = try? MeterFiles.read(text), file.summary.questions.isEmpty else { return nil }
+        guard let file = try? MeterFiles.read(text) else { return nil }
         let readings = try file.allReadings()
         return Dictionary(
             uniqueKeysWithValues: zip(readings, readings.dropFirst()).map {
@@ -96,31 +96,29 @@ struct MeterFileQuestionTests {
         #expect(unasked >= 20, "a column that cannot be the consumption gets no question")
     }
 
-    @Test(arguments: [
-        ("charger", 890.07, "--unit kW", 222.52), ("community", 99.39, "--usage 'Consumption (kWh)'", 322.35),
-    ])
-    func `a script keeps its total, and each answer shows its own`(
-        name: String, guessed: Double, flag: String, right: Double
-    ) throws {
+    @Test(arguments: [("charger", "--unit kW", 222.52), ("community", "--usage 'Consumption (kWh)'", 322.35)])
+    func `a refusal shows the total of each answer`(name: String, flag: String, right: Double) throws {
         let (source, options) = (try file(name), try MeterFiles.options([:]))
-        let summary = try MeterFile(source, options: options, nowMs: MeterFiles.nowMs, isPreview: true).summary
-        #expect(abs(summary.floors[0].kwh - guessed) < 0.01 && summary.warnings[0].contains(flag))
-        for choice in try #require(summary.questions.first).choices {
+        let refusal = try #require(throws: MeterFileRefusal.self) {
+            try MeterFile(source, options: options, nowMs: MeterFiles.nowMs)
+        }
+        #expect(refusal.choices.contains { $0.flag == flag })
+        for choice in refusal.choices {
             let answered = try MeterFile(source, options: options.taking(choice), nowMs: MeterFiles.nowMs).summary
-            #expect(answered.questions.isEmpty && choice.meaning == "about \(answered.floors[0].kwh) kWh", "\(choice)")
+            #expect(choice.meaning == "about \(answered.floors[0].kwh) kWh", "\(choice)")
             if choice.flag == flag { #expect(abs(answered.floors[0].kwh - right) < 0.01) }
         }
     }
 
-    @Test func `one midnight does not prove that times are ends`() throws {
-        let summary = try MeterFile(file("late-start"), options: MeterFiles.options([:]), nowMs: MeterFiles.nowMs)
-            .summary
+    @Test func `one midnight does not prove that times are ends`() {
+        let refusal = #expect(throws: MeterFileRefusal.self) {
+            try MeterFile(file("late-start"), options: MeterFiles.options([:]), nowMs: MeterFiles.nowMs)
+        }
         #expect(
-            summary.questions.flatMap(\.choices).map(\.description) == [
-                "--stamps start (the first interval begins on 2025-06-16 at 20:00)",
-                "--stamps end (the first interval begins on 2025-06-16 at 19:00)",
+            refusal?.choices.map(\.description) == [
+                "--stamps start (the first interval begins on 2025-06-16 at 20:00, about 234.16 kWh)",
+                "--stamps end (the first interval begins on 2025-06-16 at 19:00, about 234.16 kWh)",
             ])
-        #expect(abs(summary.floors[0].days[0].kwh - 32.77) < 0.01)
     }
 
     @Test(arguments: [("2026-11-16 0$:00", true), ("2026-11-16T0$:00:00+01:00", false), ("2026-11-1$", false)])
@@ -129,9 +127,65 @@ struct MeterFileQuestionTests {
             "Start,Usage (kWh)\n" + (0..<8).map { "\(time.replacing("$", with: "\($0)")),\($0 % 2).5\n" }.joined()
         for isAssumed in [false, true] {
             let options = try MeterFileOptions(isZoneAssumed: isAssumed) { $0 == "floor" ? "1" : nil }
-            let summary = try MeterFile(ByteSource(Array(text.utf8)), options: options, nowMs: MeterFiles.nowMs).summary
-            #expect(summary.questions.map(\.choices[0].option) == (asks && isAssumed ? ["time-zone"] : []))
+            var asked: [String] = []
+            do throws(MeterFileRefusal) {
+                _ = try MeterFile(ByteSource(Array(text.utf8)), options: options, nowMs: MeterFiles.nowMs)
+            } catch {
+                asked = [error.choices.first?.option ?? error.reason]
+            }
+            #expect(asked == (asks && isAssumed ? ["time-zone"] : []))
         }
+    }
+
+    @Test func `naming a column answers no other question`() {
+        let days = "Date,kWh\n" + (2...9).map { "03/0\($0)/2025,2\($0 % 3).5\n" }.joined()
+        #expect(MeterFiles.offers(days, ["time": "Date", "usage": "kWh"]) == ["--day-first", "--month-first"])
+        let marks = "Start|Usage (kWh)\n" + (0..<24).map { "2025-03-02 \($0):00|\(1 + $0 % 3).250\n" }.joined()
+        #expect(MeterFiles.offers(marks, ["usage": "Usage (kWh)"]) == ["--decimal point", "--decimal comma"])
+    }
+
+    @Test func `a power that contradicts its register is refused until flags state both units`() throws {
+        let text =
+            "Time,Energy (kWh),Power (kW)\n"
+            + (0...24).map { "2025-03-02T\($0):00Z,\(50_000 + 4_000 * $0),4\n" }.joined()
+        #expect(MeterFiles.refusal(text).contains("--energy 'Energy (kWh):Wh' (about 96.0 kWh)"))
+        #expect(
+            try MeterFiles.read(text, ["energy": "Energy (kWh):kWh", "power": "Power (kW):kW"]).summary.kwh == 96_000)
+    }
+
+    @Test(arguments: ["Consumption (kWh)", "kWh", "Export (kWh)"], [5, 31, 90])
+    func `rising days are not taken for a register`(header: String, days: Int) throws {
+        let values = (0..<days).map { 18 + 0.75 * Double($0) }
+        let text =
+            "Date,\(header)\n"
+            + values.enumerated().map {
+                "\(EnergyTime.text(1_735_689_600_000 + Int64($0) * 86_400_000).prefix(10)),\($1)\n"
+            }.joined()
+        let unflagged = try? MeterFiles.read(text).summary.kwh
+        #expect(unflagged == values.reduce(0, +) || MeterFiles.refusal(text).contains("may be a register"))
+        let floor = try MeterFiles.read(text, header.hasPrefix("Export") ? ["stamps": "start"] : ["usage": header])
+            .summary.floors[0]
+        #expect(floor.exportedKwh ?? floor.kwh == values.reduce(0, +))
+    }
+
+    @Test(arguments: [
+        ("Meter reading (kWh)", 8, 10, ""), ("Energy (kWh)", 8, 9_000, ""), ("Energy (kWh)", 24, 10, ""),
+        ("Energy (kWh),Power (kW)", 15, 10, ",2"),
+    ])
+    func `a register that its header, its size, its length or a power proves needs no flag`(
+        header: String, hours: Int, first: Int, more: String
+    ) throws {
+        let text = "Time,\(header)\n" + (0...hours).map { "2025-03-02T\($0):00Z,\(first + 2 * $0)\(more)\n" }.joined()
+        #expect(try MeterFiles.read(text).summary.kwh == Double(2 * hours))
+    }
+
+    @Test(arguments: [[:], ["time": "When"]])
+    func `dates in rows of their own are named as the cause`(flags: [String: String]) {
+        let days = (13...15).map { day in
+            "\(day)/03/2025;\n" + (0..<24).map { "\($0):30:00;\(400 + $0 % 5)\n" }.joined()
+        }
+        let text = "When;Power (W)\n" + days.joined()
+        #expect(MeterFiles.refusal(text, flags).contains("has only a date") && MeterFiles.offers(text, flags).isEmpty)
     }
 
     private func file(_ name: String) throws -> ByteSource {

@@ -9,7 +9,7 @@ struct MeterFileReviewTests {
 
     @Test func `a result of zero is refused where another column has values`() {
         let refusal = MeterFiles.refusal(hours("Import,Load") { "0,\($0 % 2).5" })
-        #expect(refusal.contains("--usage Load (24.0 kWh)"))
+        #expect(refusal.contains("--usage Load (about 24.0 kWh with --unit kWh)"))
     }
 
     @Test func `a refusal offers the field of a script, and the rows of one resolution`() {
@@ -30,29 +30,28 @@ struct MeterFileReviewTests {
         #expect(summary.floors[0].days.map(\.kwh) == Array([48, 72, 96].prefix(days)))
     }
 
-    @Test func `an idle meter and daily means of power are imported with a warning`() throws {
+    @Test func `an idle meter gets a warning, and daily means of power a question`() throws {
         let idle = try MeterFiles.read(hours("Usage (kWh),Row") { "0,\($0)" }).summary
         #expect(idle.floors[0].kwh == 0 && idle.warnings.joined().contains("These have values"))
-        let daily = try MeterFiles.read("Date,Load (kW)\n2026-11-16,1.5\n2026-11-17,2.5\n2026-11-18,1.0\n").summary
-        #expect(daily.floors[0].kwh == 120 && daily.warnings.joined().contains("--unit kWh"))
+        let daily = MeterFiles.refusal("Date,Load (kW)\n2026-11-16,1.5\n2026-11-17,2.5\n2026-11-18,1.0\n")
+        #expect(daily.hasSuffix("--unit kWh (about 5.0 kWh) or --unit kW (about 120.0 kWh)"))
     }
 
     @Test func `a later block with another unit or medium does not continue the first`() throws {
         func file(then header: String) -> String {
             hours("Usage (kWh)") { "\($0 % 2).5" } + hours(header) { "\($0 % 2 + 1)500" }.replacing("-16", with: "-17")
         }
-        #expect(MeterFiles.refusal(file(then: "Usage (Wh)")).contains("block 2' (48.0 kWh)"))
+        #expect(MeterFiles.refusal(file(then: "Usage (Wh)")).contains("block 2' (about 48.0 kWh)"))
         for header in ["Gas (m3)", "Export (kWh)"] {
             #expect(try MeterFiles.read(file(then: header)).summary.floors[0].kwh == 24)
         }
     }
 
     @Test(arguments: ["Usage (kWh)", "Energy today (kWh)"])
-    func `a daily counter gets a warning unless its header or a flag announces it`(header: String) throws {
+    func `a daily counter gets a question unless its header or a flag announces it`(header: String) throws {
         let rows = (0..<72).map { "2026-11-2\($0 / 24) \($0 % 24):00,\($0 % 24).5\n" }
         let text = "Time,\(header)\n" + rows.joined()
-        let warnings = try MeterFiles.read(text).summary.warnings.joined()
-        #expect(warnings.contains("--usage") == header.hasPrefix("Usage"))
+        #expect(MeterFiles.refusal(text).contains("--usage") == header.hasPrefix("Usage"))
         #expect(try !MeterFiles.read(text, ["energy": header]).summary.warnings.joined().contains("--usage"))
         if header.hasPrefix("Usage") {
             #expect(try MeterFiles.read(text, ["usage": header]).summary.floors[0].kwh == 864)
@@ -75,8 +74,8 @@ struct MeterFileReviewTests {
     }
 
     @Test func `energy that is left out is named`() throws {
-        let file = try MeterFiles.read(hours("Import (kWh),Heating (kWh)") { "\($0 % 2).5,\($0 % 3).5" })
-        #expect(file.summary.warnings.joined().contains("may be in \"Heating (kWh)\""))
+        let refusal = MeterFiles.refusal(hours("Import (kWh),Heating (kWh)") { "\($0 % 2).5,\($0 % 3).5" })
+        #expect(refusal.contains("or in \"Heating (kWh)\""))
     }
 
     @Test func `the newest version of a NEM12 day counts, without its null intervals`() throws {

@@ -17,6 +17,12 @@ enum MeterFiles {
         try MeterFile(ByteSource(Array(text.utf8)), options: options(flags), nowMs: nowMs)
     }
 
+    /// The flags that a refusal offers; none if the file is read.
+    static func offers(_ text: String, _ flags: [String: String] = [:]) -> [String] {
+        do { _ = try read(text, flags) } catch { return error.choices.map(\.flag) }
+        return []
+    }
+
     static func refusal(_ text: String, _ flags: [String: String] = [:]) -> String {
         do { return "read as \(try read(text, flags).summary.understood)" } catch { return error.description }
     }

@@ -173,6 +173,8 @@ def german():
         "Messzeitpunkt;Verbrauch (kWh);Qualität;",
         lambda i: f"{i.end:%d.%m.%Y %H:%M};{comma(i.kwh)};L1;",
         encoding="cp1252",
+        refusal="--encoding windows-1252",
+        flags={"encoding": "windows-1252"},
     )
     text(
         "at-three-oclock-twice.csv",
@@ -194,6 +196,8 @@ def german():
         head,
         lambda i: f"{shown_end(i):%d.%m.%Y %H:%M};{comma(i.kw)};{comma(i.kw / 3)}",
         foot="Summe;12345,6;77,1",
+        refusal="--mean-power Wert",
+        flags={"mean-power": "Wert"},
     )
     day = load("Europe/Berlin", WINTER, 60)
     text(
@@ -215,6 +219,8 @@ def german():
             f"{at:%d.%m.%y};{comma(kwh)};{comma(kwh - 1000)};1.000,000;12,000"
             for at, kwh in registers
         ],
+        refusal="--unit kWh",
+        flags={"unit": "kWh"},
     )
     head = "Datum und Uhrzeit,Energie vom Netz bezogen,Energie ins Netz eingespeist,PV Produktion,Verbrauch\n[dd.MM.yyyy HH:mm],[Wh],[Wh],[Wh],[Wh]"
     text(
@@ -223,6 +229,8 @@ def german():
         head,
         lambda i: f"{i.start:%d.%m.%Y %H:%M},{i.wh},50,300,{i.wh + 250}",
         exported=1.2,
+        refusal="--usage",
+        flags={"usage": "Energie vom Netz bezogen"},
     )
 
 
@@ -268,6 +276,8 @@ def romance():
             f"{day:%d/%m/%Y};" + ";".join(comma(i.kwh) for i in row)
             for day, row in by_day(days).items()
         ],
+        refusal="--unit kWh",
+        flags={"unit": "kWh"},
     )
     days = load("Europe/Rome", WINTER, 1440, days=5)
     text(
@@ -380,6 +390,8 @@ def english():
         lambda i: (
             f'"0123","{i.start:%-m/%-d/%Y}","{i.start:%-I:%M %p}","60","{i.kwh}","0","{i.kwh}"'
         ),
+        refusal="--unit kWh",
+        flags={"unit": "kWh"},
     )
     days = load("Australia/Brisbane", WINTER, 30)
     channels = [
@@ -453,6 +465,8 @@ def other_formats():
         "api-response.json",
         day,
         [json.dumps({"count": 24, "results": results}, indent=1)],
+        refusal="--unit kWh",
+        flags={"unit": "kWh"},
     )
     text(
         "units-in-cells.csv",

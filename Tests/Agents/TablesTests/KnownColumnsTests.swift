@@ -59,7 +59,8 @@ struct KnownColumnsTests {
             #expect(try values(utf16(text, isLittleEndian: false)) == expected, "\(text)")
         }
         let windows = Array("place,weight\nCitt".utf8) + [0xE0] + Array(",1.5\nb c,-2\n".utf8)
-        #expect(try values(windows) == expected)
+        let mismatch = #expect(throws: TextEncoding.Mismatch.self) { try values(windows) }
+        #expect(mismatch?.description == "line 2 is not UTF-8: save the file as UTF-8")
     }
 
     @Test func aColumnWithDecimalCommasHasPointsBetweenThousands() throws {
@@ -187,7 +188,7 @@ struct KnownColumnsTests {
 
     @Test func onlyCarriageReturnAndLineFeedEndARow() throws {
         let windows = Array("place,weight\na".utf8) + [0x85, 0x99, 0x84] + Array("b,1\n".utf8)
-        #expect(try values(windows) == ["a…™„b:1.0"])
+        #expect(try values(TextEncoding("windows-1252").decode(windows)) == ["a…™„b:1.0"])
         let place = "a\u{85}\u{2028}\u{0B}\u{0C}b"
         #expect(try values(Array("place,weight\n\(place),1\n".utf8)) == ["\(place):1.0"])
     }

@@ -52,7 +52,8 @@ struct TableTests {
     @Test func rowsAndCharactersMaySpanChunks() throws {
         let note = String(repeating: "é😀", count: 300)
         let text = "\u{FEFF}n,note\r\n" + (0..<1_000).map { "\($0),\"\(note)\r\n\"\r\n" }.joined()
-        let source = ByteSource(text.utf16.flatMap { [UInt8($0 & 0xFF), UInt8($0 >> 8)] })
+        let source = try TextEncoding.unnamed.decode(
+            ByteSource(text.utf16.flatMap { [UInt8($0 & 0xFF), UInt8($0 >> 8)] }))
         var intact = 0
         try DelimitedText(source).scan(progress: { _ in }) { row in
             if row[0] == String(intact), row[1] == note, row.record.line == 2 + 2 * intact { intact += 1 }

@@ -171,10 +171,11 @@ def check_page(width, floor):
         """The name also stands twice on a panel that is still importing, so the result is waited for too."""
         expect(f"the panel after importing {name}", lambda: (f"from {name}" in text() and text().count(name) == 2) or text(), True)
 
-    def drop(name, content):
+    def drop(name, content, is_bytes=False):
+        part = f"new Uint8Array({list(content.encode('latin-1'))})" if is_bytes else json.dumps(content)
         browser.evaluate(f"""(() => {{
             const dataTransfer = new DataTransfer();
-            dataTransfer.items.add(new File([{json.dumps(content)}], {json.dumps(name)}));
+            dataTransfer.items.add(new File([{part}], {json.dumps(name)}));
             document.querySelector('.import-drop').dispatchEvent(new DragEvent('drop', {{dataTransfer, bubbles: true}}));
         }})()""")
 
@@ -189,7 +190,7 @@ def check_page(width, floor):
         browser.evaluate(f"window.confirm = () => true; document.activeElement.value = {floor}")
         browser.evaluate("document.activeElement.dispatchEvent(new Event('change', {bubbles: true}))")
         press("November")
-        expect("whether the page asks for the zone", lambda: "Answer this before the import" in text(), True)
+        expect("whether the page asks for the zone", lambda: "times are local" in text(), True)
         check("an unanswered import", browser.evaluate("document.querySelector('.import .primary').checkVisibility()"), False)
         press("UTC")
         press("Import")
@@ -205,11 +206,23 @@ def check_page(width, floor):
         hours = [f"2025-11-0{3 + hour // 24}T{hour % 24:02}:00:00+01:00,{1 + hour % 2}" for hour in range(96)]
         drop("twice.csv", "\n".join(["Start,Usage (kWh)", *hours, *(row + ".5" for row in hours[:24]), ""]))
         press("add: about 192")
-        expect("whether the building's zone is pointed out", lambda: "The building has no time zone" in text(), True)
+        expect("the total of the answer", lambda: ": 192 kWh" in text() or text(), True)
+        drop("polish.csv", "Start,Usage (kWh),Place\n" + "".join(f"{row},\xa3\xf3d\x9f\n" for row in hours), is_bytes=True)
+        press("windows-1250: Łódź")
+        expect("the total in that encoding", lambda: ": 144 kWh" in text() or text(), True)
         drop("one.csv", "Start,Usage (kWh)\n2025-11-03T00:00:00Z,1\n")
         expect("the refusal of one row", lambda: "fill in “Interval length”" in text() or text(), True)
         press("Cancel")
         check("the page's faults", [message for message in browser.messages if is_fault(message)], [])
+
+
+def check_zone_page():
+    panel = "document.querySelector('[data-panel=zone]')"
+    with Browser(width=1_280) as browser:
+        browser.open(f"{URL}/dashboard/energy?view=setup")
+        expect("whether the lack of a zone is shown", lambda: "None is set" in browser.evaluate(f"{panel}.innerText"), True)
+        for directory in SCREENSHOTS:
+            browser.screenshot(f"{directory}/setup.png", whole_page=True)
 
 
 with tempfile.TemporaryDirectory() as scratch:
@@ -219,3 +232,4 @@ check_routes()
 check_override()
 check_page(width=1_280, floor=905)
 check_page(width=390, floor=906)
+check_zone_page()

@@ -134,7 +134,7 @@ def check_answers_as_flags(programs, gateway):
     programs.output("energy", "import", str(path), "--floor", "13", *flags)
     assert readings(gateway, 13) == readings(gateway, 12)
     both = programs.attempt("energy", "import", str(path), "--floor", "14", "--dry-run", "--usage", "Consumption", *flags)
-    assert both.returncode == 0 and "name the same column" in both.stderr, both.stderr
+    assert both.returncode != 0 and "name the same column" in both.stderr, both.stderr
 
 
 def check_flag_and_unknown_zone(programs):
@@ -142,7 +142,7 @@ def check_flag_and_unknown_zone(programs):
     assert "in Europe/Rome" in programs.attempt(*office, "--time-zone", "Europe/Rome").stderr
     assert "in Asia/Tokyo" in programs.attempt(*office, STORMO_ENERGY_TIME_ZONE="Asia/Tokyo").stderr
     alone = programs.attempt(*office, "--data", "nowhere")
-    assert alone.returncode == 0 and "warning: Neither the file nor energy.time-zone" in alone.stderr, alone.stderr
+    assert alone.returncode == REFUSED and "give --time-zone" in alone.stderr, alone.stderr
 
 
 def main():

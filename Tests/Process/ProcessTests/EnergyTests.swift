@@ -233,12 +233,16 @@ extension ProcessTests {
                     let path = "/floors/\(floor)/consumption?from=2025-\(from)T00:00:00Z&to=2025-\(to)T00:00:00Z"
                     return try await http.call("GET", path).json["items"].items.map { $0["kwh"].number }
                 }
-                for hours in [48..<144, 0..<96] { try await importHours(hours, floor: 1, "--usage") { _ in 1 } }
+                for hours in [48..<144, 0..<96] {
+                    try await importHours(hours, floor: 1, "--unit kWh --usage") { _ in 1 }
+                }
                 try await eventually("each day has 24 kWh", processes) {
                     try await days(floor: 1, from: "03-01", to: "03-07") == Array(repeating: 24, count: 6)
                 }
                 // The register shows 0 for twelve days.
-                try await importHours(0..<721, floor: 2, "--energy") { (240..<528).contains($0) ? 0 : 9_000 + 4 * $0 }
+                try await importHours(0..<721, floor: 2, "--unit kWh --energy") {
+                    (240..<528).contains($0) ? 0 : 9_000 + 4 * $0
+                }
                 try await eventually("each day has 96 kWh", processes) {
                     try await days(floor: 2, from: "03-01", to: "03-31") == Array(repeating: 96, count: 30)
                 }
@@ -248,7 +252,7 @@ extension ProcessTests {
 
         @Test func `the hour that comes twice is imported in order, however a file is sorted`() async throws {
             let rows = ["01:30,1", "02:00,2", "02:30,3", "02:00,4", "02:30,5", "03:00,6"].map { "2025-10-26 \($0),2" }
-            let options = "--floor 1 --time t --energy e --power p --nominal-voltage 230 --time-zone Europe/Rome"
+            let options = "--floor 1 --time t --energy e:kWh --power p:kW --nominal-voltage 230 --time-zone Europe/Rome"
             try await TestCluster.with { cluster, _ in
                 for order in [rows, rows.reversed(), rows.sorted(), rows.sorted(by: >)] {
                     let path = cluster.directory.newPath("autumn.csv")
@@ -483,7 +487,7 @@ extension ProcessTests {
                     log: cluster.directory.newPath("mqtt.log"))
                 defer { broker.signal(9) }
                 let columns =
-                    "--time Time --energy ENERGY.Total --power ENERGY.Power:W --current ENERGY.Current --voltage ENERGY.Voltage"
+                    "--time Time --time-zone UTC --energy ENERGY.Total:kWh --power ENERGY.Power:W --current ENERGY.Current --voltage ENERGY.Voltage"
                 let pipe = try StormoProcess(
                     "the pipe",
                     command: [

@@ -25,6 +25,13 @@ extension ProcessTests {
             #expect(try await up.waitForExit() == .code(0), "\(up.logTail())")
         }
 
+        @Test func `no bill, airspace or order rests on a guess`() async throws {
+            let script = "\(Project.root)/Tests/Process/MeterFiles/no_guesses.py"
+            try await runCommand(
+                ["/usr/bin/python3", "-B", script, StormoProcess.binary, "\(try FreePorts.take(1)[0])"],
+                in: TestDirectory(), within: 200)
+        }
+
         @Test func `a file gives the same readings by every way in, and a terminal asks`() async throws {
             let script = "\(Project.root)/Tests/Process/MeterFiles/ways_in.py"
             try await runCommand(

@@ -3,7 +3,8 @@
     interface.py check PROGRAM SOURCE_TREE LIST    fails if an entry of LIST has disappeared
     interface.py list PROGRAM SOURCE_TREE          prints the list of a new release
 
-Each line of a list is a subject (a route, command, setting or type) and its entries, separated by tabs.
+Each line of a list is a subject (a route, command, setting or type) and its entries, separated by tabs. A file
+`withdrawn.tsv` beside it has the beginnings of the entries that the changelog removes, one in each line.
 """
 
 import json
@@ -168,7 +169,8 @@ def main(arguments):
                     print(subject, *sorted(entries), sep="\t")
         case ["check", binary, source_tree, released]:
             lines = Path(released).read_text().splitlines()
-            missing = list(missing_entries(lines, interface(binary, source_tree)))
+            withdrawn = tuple(line.replace("\t", ": ") for path in Path(released).parent.glob("withdrawn.tsv") for line in path.read_text().splitlines())
+            missing = [entry for entry in missing_entries(lines, interface(binary, source_tree)) if not entry.startswith(withdrawn)]
             if missing:
                 sys.exit("\n".join(["These parts of the released interface have disappeared:", *missing]))
             print(sum(line.count("\t") for line in lines), "released entries are present")

@@ -42,6 +42,7 @@ def write_building(programs, gateway, seeds):
     (programs.folder / "meter.csv").write_text("\n".join(["timestamp,energy_kwh", *rows, ""]))
     programs.output("energy", "import", "meter.csv", "--floor", str(IMPORTED_FLOOR), "--seeds", seeds)
     bands = [{"name": "Night", "price": PRICE / 2, "from": "00:00", "to": "06:00"}]
+    gateway.call("PUT", "/admin/time-zone", {"name": "UTC"})
     gateway.call("PUT", "/admin/tariff", {"currency": "EUR", "price": PRICE, "export_price": 0.08, "bands": bands})
     gateway.call("PUT", "/admin/meters", {"name": "Head office", "nodes": [{"group": "Annex"}, {"floor": 2, "parent": "Annex"}]})
     return f"from={day:%FT%TZ}&to={day + timedelta(days=1):%FT%TZ}"
@@ -87,6 +88,9 @@ def require_work_goes_on(gateway, stored):
     assert "Fire" in str(route), f"a route into the closure answers {status} {route}"
 
     report = f"/building/report?floor={IMPORTED_FLOOR}&{stored['day']}"
+    if gateway.get("/admin/time-zone")["name"] is None:
+        assert gateway.get(report)["nodes"][0].get("cost") is None, "the tariff has a band, and nobody has chosen a zone"
+        gateway.call("PUT", "/admin/time-zone", {"name": "UTC"})
     [meter] = gateway.get(report)["nodes"]
     # Six hours are in the night's band, at half the price.
     assert (meter["kwh"], meter["cost"]["total"]) == (24 * HOURLY_KWH, (18 + 6 / 2) * HOURLY_KWH * PRICE), meter

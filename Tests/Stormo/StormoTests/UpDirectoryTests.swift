@@ -37,7 +37,7 @@ import Testing
     }
 
     @Test func `a directory that began without a zone does not take the host's`() throws {
-        #expect(try zone() == nil && zone(given: "Europe/Rome") == "Europe/Rome" && zone() == nil)
+        #expect(try zone() == nil && zone(given: "Europe/Rome") == "Europe/Rome" && zone() == "Europe/Rome")
         #expect(try zone(isNew: true, host: nil) == nil && zone() == nil)
         #expect(try zone(given: "Europe/Rome") == "Europe/Rome" && zone() == "Europe/Rome")
     }

@@ -1,6 +1,6 @@
-import CSV
 import EnergyGuardRules
 import JSON
+import Tables
 import Wire
 
 /// Why a calendar file cannot be used.
@@ -54,13 +54,15 @@ struct CalendarFile: Equatable {
     let notes: [String]
 
     /// Reads a file. `zone` is the building's, which only events with times in UTC need.
-    init(_ bytes: [UInt8], zone: CivilZone?) throws(CalendarError) {
+    init(_ bytes: [UInt8], zone: CivilZone?, encoding: TextEncoding = .unnamed) throws(CalendarError) {
         if bytes.starts(with: [0x1F, 0x8B]) || bytes.starts(with: [0x50, 0x4B, 0x03, 0x04]) {
             throw CalendarError("the file is an archive or a workbook; unpack it, or save it as CSV")
         }
-        var decoder = TextDecoder()
-        let text = decoder.decode(bytes)
-        let start = TextDecoder.string(text.drop { $0 <= 0x20 }.prefix(6)).uppercased()
+        let text: [UInt8]
+        do { text = try encoding.decode(encoding.name == nil ? ICalendar.joiningCharacters(in: bytes) : bytes) } catch {
+            throw CalendarError("\(error)")
+        }
+        let start = String(decoding: text.drop { $0 <= 0x20 }.prefix(6), as: UTF8.self).uppercased()
         var (days, notes) = (Days(), [String]())
         if start == "BEGIN:" {
             notes = try ICalendar(text).mark(&days, zone: zone)

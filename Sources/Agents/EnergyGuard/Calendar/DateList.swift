@@ -19,7 +19,7 @@ struct DateList {
 
     private let rows: [Row]
 
-    /// Reads the output of a `TextDecoder`, with the separator that yields the most dates. `#` begins a line of comment.
+    /// Reads UTF-8, with the separator that yields the most dates. `#` begins a line of comment.
     init(text: [UInt8]) {
         let separators = CSVRecords.separators.filter { $0 == CSVRecords.separators[0] || text.contains($0) }
         let readings = separators.map { separator in

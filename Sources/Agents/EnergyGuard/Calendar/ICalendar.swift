@@ -19,12 +19,12 @@ struct ICalendar {
 
     private var events: [CalendarEvent] = []
 
-    /// Parses the output of a `TextDecoder`. Components other than events, such as time zones and alarms, are skipped.
+    /// Parses UTF-8. Components other than events, such as time zones and alarms, are skipped.
     init(_ text: [UInt8]) throws(CalendarError) {
         var open: [(name: String, line: Int)] = []
         var properties: [Property] = []
         for (line, bytes) in Self.unfolded(text) {
-            let property = try Self.property(TextDecoder.string(bytes[...]), line: line)
+            let property = try Self.property(String(decoding: bytes, as: UTF8.self), line: line)
             switch property.name {
             case "BEGIN":
                 guard open.count < Self.depthMax else {
@@ -77,7 +77,17 @@ struct ICalendar {
         ]
     }
 
-    /// Joins folded lines before they are decoded, because a fold may split a character.
+    /// A fold may split a character of UTF-8. It is moved to that character's end.
+    static func joiningCharacters(in bytes: [UInt8]) -> [UInt8] {
+        var bytes = bytes
+        for index in bytes.indices.dropFirst(3) where UTF8.isContinuation(bytes[index]) {
+            guard bytes[index - 2] == 0x0A, bytes[index - 1] == 0x20 || bytes[index - 1] == 0x09 else { continue }
+            let fold = (bytes[index - 3] == 0x0D ? index - 3 : index - 2)..<index
+            bytes.replaceSubrange(fold.lowerBound...index, with: [bytes[index]] + bytes[fold])
+        }
+        return bytes
+    }
+
     private static func unfolded(_ text: [UInt8]) -> [(line: Int, bytes: [UInt8])] {
         var lines: [(line: Int, bytes: [UInt8])] = []
         let lineEnd: UInt8 = text.contains(0x0A) ? 0x0A : 0x0D

@@ -3,7 +3,7 @@ import CommandKit
 import EnergyGuardRules
 import Settings
 
-/// The building's time zone for a command: from its flag, its own `energy.time-zone`, or the gateways'.
+/// The building's time zone for a command: from its flag, its own `energy.time-zone`, or the cluster.
 struct CommandZone {
     /// Nil if nobody has given one.
     private(set) var zone: CivilZone?
@@ -17,7 +17,7 @@ struct CommandZone {
             zone = try ZoneFile.zone(named: name)
             return
         }
-        do { zone = try await EnergySession(flags).read { try await $0.storedZone() } } catch { failure = error }
+        do { zone = try await EnergySession(flags).read { try await $0.zone() } } catch { failure = error }
     }
 
     /// Throws unless the cluster could be asked. Nothing may be stored before this.

@@ -23,7 +23,7 @@ struct EnergyBackfillCommand: AsyncParsableCommand {
     @Option(help: "Minutes between two readings.") var every = 30
     @Option(help: "Meter file to take the readings from.") var file: String?
     @Option(
-        help: "Time zone of times without an offset, as in Europe/Rome. Default: the building's, or else UTC+01:00.")
+        help: "Time zone of times without an offset, as in Europe/Rome. Default: the building's.")
     var timeZone: String?
     @Flag(help: "Also fill from each floor's newest reading to now, as after an interrupted backfill.") var resume =
         false

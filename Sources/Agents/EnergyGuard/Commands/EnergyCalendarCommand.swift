@@ -3,6 +3,7 @@ import ArgumentParser
 import CommandKit
 import EnergyGuardRules
 import Settings
+import Tables
 import WireTransport
 
 /// `stormo energy calendar`.
@@ -36,6 +37,7 @@ struct EnergyCalendarCommand: AsyncParsableCommand {
         @Argument(help: "The calendar, or - for standard input.") var file: String
         @Option(help: "Time zone for events with times in UTC, as in Europe/Rome. Default: the building's.")
         var timeZone: String?
+        @Option(help: "\(TextEncoding.help)") var encoding: String?
         @Flag(help: "Print the holidays, and store nothing.") var dryRun = false
         @OptionGroup var flags: ClientFlags
         @OptionGroup var format: OutputOptions
@@ -45,7 +47,7 @@ struct EnergyCalendarCommand: AsyncParsableCommand {
             let building = try await CommandZone(flag: timeZone, flags)
             let read: CalendarFile
             do {
-                read = try CalendarFile(bytes, zone: building.zone)
+                read = try CalendarFile(bytes, zone: building.zone, encoding: TextEncoding(encoding))
                 _ = try CalendarDocument(read.calendar).encoded()
             } catch let error as CalendarError {
                 throw ConfigurationError.refused("\(file): \(error)")

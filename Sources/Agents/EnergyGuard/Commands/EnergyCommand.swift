@@ -29,7 +29,7 @@ struct EnergySession: Sendable {
     {
         try await read { store in
             try await store.makeTopics()
-            return try await body(store)
+            return try await body(store.zoned())
         }
     }
 

@@ -15,7 +15,7 @@ struct EnergyImportCommand: AsyncParsableCommand {
         discussion: """
             The import works out the columns, units and intervals, and prints what it understood with the kWh of each day. Where \
             the file does not prove its unit, its column, its time zone, or whether times are starts or ends, a terminal asks. A \
-            script gets a warning with the flags that decide, or an error if no reading is the likely one.
+            script imports nothing, and gets the flags that decide.
 
             A flag names a column as NAME or NAME:UNIT, and several as L1+L2+L3. In JSON, dots select members. Messages on \
             standard input are published as they arrive.
@@ -29,7 +29,7 @@ struct EnergyImportCommand: AsyncParsableCommand {
     @Option(help: "The floor of all readings.") var floor: Int?
     @Option(
         help:
-            "Time zone of days, and of times without an offset, as in Europe/Rome. Default: the building's, or else UTC."
+            "Time zone of days, and of times without an offset, as in Europe/Rome. Default: the building's."
     )
     var timeZone: String?
     @Flag(help: "Print what was understood and the readings, and publish nothing.") var dryRun = false
@@ -43,8 +43,10 @@ struct EnergyImportCommand: AsyncParsableCommand {
         String?
     @Option(help: "Column with what is fed into the grid, in the same form as the consumption, or none.") var export:
         String?
-    @Option(help: "Column with the current, or none. Without one it is derived from power and voltage.") var current:
-        String?
+    @Option(
+        help:
+            "Column with the current, one for each phase as in L1+L2+L3, or none. Without one it is derived from power and voltage."
+    ) var current: String?
     @Option(help: "Column with the voltage, one for each phase as in L1+L2+L3, or none.") var voltage: String?
     @Option(help: "Voltage of meters that do not measure it.") var nominalVoltage: Double?
     @Option(help: "Unit of the consumption if the file states none: kWh, Wh, MWh, kW, W or MW.") var unit: String?
@@ -53,6 +55,7 @@ struct EnergyImportCommand: AsyncParsableCommand {
     @Flag(help: "Dates such as 04/12/2026 are in April.") var monthFirst = false
     @Flag(help: "Dates such as 04/12/2026 are in December.") var dayFirst = false
     @Option(help: "The decimal mark of numbers such as 1.250: point or comma.") var decimal: String?
+    @Option(help: "\(TextEncoding.help)") var encoding: String?
     @Option(help: "Read only the meter or rows with this VALUE or COLUMN=VALUE. Join conditions with a semicolon.")
     var select: String?
     @Option(help: "The sheet of a workbook.") var sheet: String?
@@ -116,6 +119,7 @@ struct EnergyImportCommand: AsyncParsableCommand {
         case .monthFirst: String(monthFirst)
         case .dayFirst: String(dayFirst)
         case .decimal: decimal
+        case .encoding: encoding
         case .select: select
         case .sheet: sheet
         case .member: member
@@ -124,12 +128,12 @@ struct EnergyImportCommand: AsyncParsableCommand {
         }
     }
 
-    private func read(_ source: ByteSource, _ options: MeterFileOptions, isPreview: Bool) throws(MeterFileRefusal)
+    private func read(_ source: ByteSource, _ options: MeterFileOptions) throws(MeterFileRefusal)
         -> MeterFile
     {
         var line = LiveLine(isPatient: true)
         defer { line.clear() }
-        return try MeterFile(source, options: options, nowMs: EnergyTime.nowMs(), isPreview: isPreview) { share in
+        return try MeterFile(source, options: options, nowMs: EnergyTime.nowMs()) { share in
             line.show("reading the file: \(Int(100 * share)) %")
             return true
         }
@@ -139,26 +143,18 @@ struct EnergyImportCommand: AsyncParsableCommand {
     private func readAsking(_ source: ByteSource, _ given: MeterFileOptions) throws(MeterFileRefusal) -> MeterFile {
         var (options, answers) = (given, [MeterFileRefusal.Choice]())
         while true {
-            let question: MeterFileQuestion
             do throws(MeterFileRefusal) {
-                let file = try read(source, options, isPreview: true)
-                guard let first = file.summary.questions.first else {
-                    if !answers.isEmpty {
-                        Console.error("As flags, your answers are: \(answers.map(\.flag).joined(separator: " "))")
-                    }
-                    return file
+                let file = try read(source, options)
+                if !answers.isEmpty {
+                    Console.error("As flags, your answers are: \(answers.map(\.flag).joined(separator: " "))")
                 }
-                question = first
+                return file
             } catch {
-                guard !error.choices.isEmpty else { throw error }
-                question = MeterFileQuestion(text: error.reason, choices: error.choices)
+                guard let choice = ImportDialogue.ask(error.reason, error.choices) else { throw error }
+                options = try options.taking(choice)
+                // A later answer may replace an earlier one.
+                answers = answers.filter { $0.option != choice.option && options.includes($0) } + [choice]
             }
-            guard let choice = ImportDialogue.ask(question.text, question.choices) else {
-                throw MeterFileRefusal("the question has no answer", question.choices)
-            }
-            options = try options.taking(choice)
-            // A later answer may replace an earlier one.
-            answers = answers.filter { $0.option != choice.option && options.includes($0) } + [choice]
         }
     }
 
@@ -166,7 +162,7 @@ struct EnergyImportCommand: AsyncParsableCommand {
     private func importFile(_ source: ByteSource, _ building: CommandZone) async throws -> ImportReport {
         let options = try options(in: building.zone)
         let mayAsk = Console.isInteractive && format.output == .table && file != "-"
-        let meterFile = try mayAsk ? readAsking(source, options) : read(source, options, isPreview: dryRun)
+        let meterFile = try mayAsk ? readAsking(source, options) : read(source, options)
         for text in meterFile.summary.lines { Console.error(text) }
         var report = ImportReport(meterFile.summary)
         guard !dryRun else {
@@ -183,8 +179,7 @@ struct EnergyImportCommand: AsyncParsableCommand {
             let result = try await store.importer.run(imported, replacing: replace) { count in
                 status.withLock { $0.show("\(count) of \(total) readings published", change: nil) }
             }
-            var warnings = await store.warnings(about: result)
-            if (try? await store.storedZone() == nil) == true { warnings += meterFile.summary.warningsWithoutZone }
+            let warnings = await store.warnings(about: result)
             return (result, warnings)
         }
         for warning in warnings { Console.error("warning: \(warning)") }

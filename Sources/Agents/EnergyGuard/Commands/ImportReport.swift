@@ -51,12 +51,12 @@ extension MeterFileSummary {
         var table = TextTable(
             [.init("FLOOR"), .init("DAY"), .init("KWH", right: true)]
                 + (exports ? [.init("EXPORTED", right: true)] : []))
-        func add(_ floor: Int, _ day: String, _ kwh: Double, _ exportedKwh: Double?) {
-            table.add([String(floor), day, Self.text(kwh), exportedKwh.map(Self.text) ?? ""])
+        func add(_ floor: Int, _ day: String, _ kwh: Double?, _ exportedKwh: Double?) {
+            table.add([String(floor), day] + [kwh, exportedKwh].map { $0.map(Self.text) ?? "unknown" })
         }
         for floor in floors {
             for day in floor.days where floors.count <= Self.floorsWithDaysMax {
-                add(floor.floor, day.date, day.kwh, day.exportedKwh)
+                add(floor.floor, day.date, day.missing == true ? nil : day.kwh, day.exportedKwh)
             }
             if !floor.days.isEmpty { add(floor.floor, "total", floor.kwh, floor.exportedKwh) }
         }

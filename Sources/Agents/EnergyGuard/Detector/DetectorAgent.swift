@@ -60,9 +60,15 @@ enum DetectorAgent: Agent {
             }
         }
         let store = EnergyStore(client: client, settings: shared, logger: logger)
-        let detector = Detector(store: store, client: client, configuration: configuration, logger: logger)
-        context.statistics.add { detector.statistics }
-        guard let notifier = try Notifier(settings, client: client, logger: logger) else { return detector }
-        return ServiceGroup(services: [detector, notifier], logger: logger.forServiceGroup)
+        return try ZonedService(store, context, storesSetting: !configuration.isDryRun) {
+            [configuration] store throws(ConfigurationError) in
+            let detector = Detector(store: store, client: client, configuration: configuration, logger: logger)
+            guard let notifier = try Notifier(settings, store: store, client: client, logger: logger) else {
+                return (detector, { detector.statistics })
+            }
+            return (
+                ServiceGroup(services: [detector, notifier], logger: logger.forServiceGroup), { detector.statistics }
+            )
+        }
     }
 }

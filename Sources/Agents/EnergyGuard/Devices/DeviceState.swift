@@ -40,7 +40,9 @@ struct DeviceState: Equatable, Sendable, Codable {
     private var values = DeviceValues()
     private var guessed = false
     private var open: OpenReading?
+    /// Its times are as the device shows them.
     private var clock: Clock?
+    private var offset: ClockOffset?
     private var lastReading: Int64?
     private var lastRegister: Int64?
     private var backlogSince: Int64?
@@ -57,16 +59,26 @@ struct DeviceState: Equatable, Sendable, Codable {
         return isConfirmed && (!reading.isEmpty || problem != nil) ? reading : nil
     }
 
+    /// ``problem``, or else that the device's clock is corrected.
+    var notice: String? {
+        guard problem == nil, let ms = offset?.ms, ms != 0 else { return problem }
+        return
+            "the device's clock is \((abs(ms) + 30_000) / 60_000) minutes \(ms > 0 ? "behind" : "ahead"), which is corrected: check it and its time zone"
+    }
+
+    private var offsetMs: Int64 { offset?.ms ?? 0 }
     private var isConfirmed: Bool { !guessed || values.hasThirdPhase }
 
     /// Adds a message and returns the readings that it completes.
     /// - Parameter isRetained: whether the broker kept the message from an unknown time. It makes a reading only if it has a
     ///   timestamp that is newer than the device's last.
-    mutating func add(_ message: MeterMessage, receivedMs: Int64, isRetained: Bool = false, zone: CivilZone) -> [Joined]
-    {
+    /// - Parameter isLive: whether the message has just arrived, so that `receivedMs` can correct the device's clock.
+    mutating func add(
+        _ message: MeterMessage, receivedMs: Int64, isRetained: Bool = false, isLive: Bool = true, zone: CivilZone
+    ) -> [Joined] {
         (problem, guessed) = (message.problem, message.isGuess)
         fields = message.scriptFields ?? fields
-        let shownMs = time(of: message, receivedMs: receivedMs, zone: zone)
+        let shownMs = time(of: message, receivedMs: receivedMs, isLive: isLive && !isRetained, zone: zone)
         if isRetained, message.values.isEmpty || shownMs ?? .min <= clock?.shown ?? .min {
             if shownMs == nil { values.add(message, isOfUnknownAge: true) }
             if seen == 0 { seen = receivedMs }
@@ -74,14 +86,15 @@ struct DeviceState: Equatable, Sendable, Codable {
         }
         seen = receivedMs
         // The time that a retained message has waited is no offset of the device's clock.
-        if let shownMs { clock = Clock(shown: shownMs, received: isRetained ? shownMs : receivedMs) }
+        if let shownMs { clock = Clock(shown: shownMs, received: isRetained ? shownMs + offsetMs : receivedMs) }
         let ownMs =
             shownMs
             ?? clock.flatMap {
                 receivedMs - $0.received <= Self.clockLifeMs ? $0.shown + receivedMs - $0.received : nil
             }
         let next = OpenReading(
-            at: ownMs ?? receivedMs, received: receivedMs, timed: ownMs != nil, stamped: shownMs != nil)
+            at: ownMs.map { $0 + offsetMs } ?? receivedMs, received: receivedMs, timed: ownMs != nil,
+            stamped: shownMs != nil)
         var joined: [Joined] = []
         if let current = open {
             let isOnlyTime = message.values.isEmpty && next.stamped
@@ -96,7 +109,7 @@ struct DeviceState: Equatable, Sendable, Codable {
         }
         if open == nil { open = next }
         values.add(message)
-        if message.isWhole, !mayBeBacklog(next) { joined += close() }
+        if message.isWhole, !mayBeBacklog(next), offset?.isTentative != true { joined += close() }
         return joined
     }
 
@@ -140,7 +153,7 @@ struct DeviceState: Equatable, Sendable, Codable {
     }
 
     /// The time that a message gives, ms since 1970. One that cannot be right is a ``problem``, and is not used.
-    private mutating func time(of message: MeterMessage, receivedMs: Int64, zone: CivilZone) -> Int64? {
+    private mutating func time(of message: MeterMessage, receivedMs: Int64, isLive: Bool, zone: CivilZone) -> Int64? {
         let shownMs: Int64?
         switch message.time {
         case nil: return nil
@@ -151,9 +164,18 @@ struct DeviceState: Equatable, Sendable, Codable {
             problem = "the device's time does not exist in \(zone.name): check its time zone"
             return nil
         }
-        guard shownMs <= ReadingLimits().latestMs(nowMs: receivedMs) else {
-            problem =
-                "the device's clock is \((shownMs - receivedMs + 30_000) / 60_000) minutes ahead: check it and its time zone"
+        if isLive {
+            var offset = offset ?? ClockOffset()
+            let isLocal = if case .local? = message.time { true } else { false }
+            let correctionMs = offset.add(lagMs: receivedMs - shownMs, receivedMs: receivedMs, isLocal: isLocal)
+            open?.at += correctionMs
+            self.offset = offset
+        }
+        guard shownMs + offsetMs <= ReadingLimits().latestMs(nowMs: receivedMs) else {
+            if shownMs > receivedMs + Self.joinMs {
+                problem =
+                    "the device's clock is \((shownMs - receivedMs + 30_000) / 60_000) minutes ahead: check it and its time zone"
+            }
             return nil
         }
         return shownMs

@@ -113,7 +113,9 @@ package struct MeterCapture: Sendable {
         {
             if recordedMs == nil, case .local? = message.time { hasLocalTimes = true }
             var state = changed[message.device] ?? states[message.device] ?? DeviceState(message.format)
-            let joined = state.add(message, receivedMs: recordedMs ?? receivedMs ?? nowMs, zone: zone)
+            let joined = state.add(
+                message, receivedMs: recordedMs ?? receivedMs ?? nowMs, isLive: recordedMs == nil && receivedMs != nil,
+                zone: zone)
             if let problem = state.problem { throw PayloadError(description: problem) }
             readings += named(joined, message.device, message.format)
             changed[message.device] = state

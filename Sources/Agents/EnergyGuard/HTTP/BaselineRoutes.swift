@@ -20,7 +20,7 @@ struct BaselineRoutes {
 
     private func baseline(_ call: Call) async throws -> Response {
         let floor = try call.floor(energy.settings.rules)
-        guard let baseline = try await energy.baseline(floor: floor) else {
+        guard let baseline = try await energy.zoned().baseline(floor: floor) else {
             throw Problem.notFound("baseline", "nothing has been learned of floor \(floor) yet")
         }
         return .json(try baseline.encoded())

@@ -37,6 +37,7 @@ struct BuildingDocumentRoutes<Document: BuildingDocument> {
     private func replace(_ call: Call) async throws -> Response {
         var document = try Document(call.fields())
         let wanted = try WriteCondition(call)
+        if document.needsZone, try await energy.zone() == nil { throw Problem.zoneUnknown }
         var condition = wanted == .version(Self.unsetVersion) ? .absent : wanted
         if let amend = document.amendment {
             let stored = try await energy.document(Document.self)

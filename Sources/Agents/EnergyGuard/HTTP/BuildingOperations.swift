@@ -127,6 +127,8 @@ extension Operation {
             "data", Schema.object(Schema.span).orNull, "The time for which a meter has data.")
         let building = Schema.object([
             .required("name", .text.orNull), .required("time_zone", .text), .required("now", .moment),
+            .required(
+                "time_zone_known", .flag, "If false, days are in UTC, and a tariff with bands or dates gives no cost."),
             .required("nodes", .list(.object(Schema.node(rules) + [data])), "Each node before its children."),
         ])
         return Operation(
@@ -173,13 +175,17 @@ extension Operation {
     }
 
     static var setTariff: Operation {
-        replace(
+        var operation = replace(
             "setTariff",
             "Adds the tariff of a period if it has `valid_from`, and otherwise replaces all. An empty object removes them.",
             TariffDocument.schema,
             example:
                 #"{"currency":"EUR","price":0.22,"bands":[{"name":"Night","price":0.17,"from":"23:00","to":"07:00"}],"demand_price":6.5}"#
         )
+        operation.answers.append(
+            .problem(.conflict, "time_zone_unknown", "the tariff has bands or dates, and the building has no time zone")
+        )
+        return operation
     }
 
     private static func read(_ id: String, _ summary: String, _ schema: Schema) -> Operation {

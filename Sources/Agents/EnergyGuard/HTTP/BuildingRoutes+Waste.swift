@@ -16,8 +16,8 @@ extension BuildingRoutes {
 
     var wasteRoute: Route {
         Route(
-            .get, "/building/waste", .client, .listWaste(energy.settings.rules), touches: .all(.read, .floor), listWaste
-        )
+            .get, "/building/waste", .client, .listWaste(energy.settings.rules), touches: .all(.read, .floor)
+        ) { try await zoned().listWaste($0) }
     }
 
     private func listWaste(_ call: Call) async throws -> Response {

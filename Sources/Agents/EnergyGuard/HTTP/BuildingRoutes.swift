@@ -25,11 +25,16 @@ struct BuildingRoutes {
     var routes: [Route] {
         let rules = energy.settings.rules
         return [
-            Route(.get, "/building", .client, .readBuilding(rules), touches: .all(.read, .floor), describe),
-            Route(.get, "/building/report", .client, .readBuildingReport(rules), touches: .all(.read, .floor), report),
+            Route(.get, "/building", .client, .readBuilding(rules), touches: .all(.read, .floor)) {
+                try await zoned().describe($0)
+            },
+            Route(.get, "/building/report", .client, .readBuildingReport(rules), touches: .all(.read, .floor)) {
+                try await zoned().report($0)
+            },
             Route(
                 .get, "/building/consumption.csv", .client, .exportBuildingConsumption(rules),
-                touches: .all(.read, .floor), csv),
+                touches: .all(.read, .floor)
+            ) { try await zoned().csv($0) },
             wasteRoute,
         ]
             + BuildingDocumentRoutes<MeterTreeDocument>(gateway: gateway, energy: energy)
@@ -37,6 +42,8 @@ struct BuildingRoutes {
             + BuildingDocumentRoutes<TariffDocument>(gateway: gateway, energy: energy)
             .routes(at: "/admin/tariff", read: .readTariff, replace: .setTariff)
     }
+
+    func zoned() async throws -> Self { Self(gateway: gateway, energy: try await energy.zoned()) }
 
     private var zone: CivilZone { energy.settings.rules.baseline.zone }
 
@@ -50,6 +57,7 @@ struct BuildingRoutes {
         return Response.object {
             $0.member("name", part.tree.name)
             $0.member("time_zone", zone.name)
+            $0.member("time_zone_known", energy.settings.zone != nil)
             $0.member("now", EnergyTime.text(EnergyTime.nowMs(), zone: zone))
             $0.name("nodes")
             $0.array { writer in
@@ -73,7 +81,7 @@ struct BuildingRoutes {
                 "by", "makes \(periods.count) periods; a report has at most \(Self.periodsMax)")
         }
         let contract = try await energy.document(TariffDocument.self).value
-        var tariffs = TariffSchedule(contract.periods, zone: zone)
+        var tariffs = TariffSchedule(contract.periods, zone: energy.settings.zone)
         for span in range.spans where tariffs?.isDynamic(in: span) == true {
             let prices = try await energy.marketPrices(in: span)
             tariffs?.marketPrices.merge(prices) { first, _ in first }

@@ -4,6 +4,7 @@ import HTTPTypes
 import JSON
 import Logging
 import StormoClient
+import Tables
 
 /// The routes of the building's holidays: `/admin/calendar`.
 struct CalendarRoutes {
@@ -22,9 +23,11 @@ struct CalendarRoutes {
     }
 
     private func replace(_ call: Call) async throws -> Response {
+        let body = call.body
+        let zone = try await energy.zone()
+        let encoding = try MeterFileOptions { $0 == "encoding" ? call.query[$0] : nil }.encoding
         // Expanding recurrences may take a second, which an event loop must not wait for.
-        let (body, zone) = (call.body, energy.settings.rules.baseline.zone)
-        let file = try await Task.detached { try CalendarFile(body, zone: zone) }.value
+        let file = try await Task.detached { try CalendarFile(body, zone: zone, encoding: encoding) }.value
         try await energy.setCalendar(file.calendar)
         call.logger.notice("calendar changed", metadata: ["by": "\(call.identity.name)"])
         return .json(try JSONDocument.encode(CalendarReport(file.calendar, notes: file.notes)))
@@ -60,8 +63,10 @@ extension Operation {
     fileprivate static let setCalendar = Operation(
         "setCalendar", .alerts, "Replaces the building's holidays. They apply from the next reading.",
         details: "The file is iCalendar, a list with a date or a range on each line, or a JSON array of dates.",
+        parameters: [.query("encoding", .text, TextEncoding.help)],
         answers: [
             .json(.calendar), .problem(.unprocessableContent, "invalid_calendar", "the file is invalid or ambiguous"),
+            .problem(.unprocessableContent, "file_refused", "the encoding is unknown"),
         ]
     ).takingFile(bytesMax: CalendarFile.bytesMax)
 

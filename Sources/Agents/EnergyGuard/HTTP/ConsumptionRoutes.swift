@@ -28,6 +28,7 @@ struct ConsumptionRoutes {
         guard (toMs - fromMs) / period.shortestMs <= period.countMax else {
             throw Problem.invalidParameter("from", "is too far back: at most \(period.countMax) periods at once")
         }
+        let energy = try await energy.zoned()
         let items = try await energy.consumption(floor: floor, by: period, fromMs: fromMs, toMs: toMs)
         if items.allSatisfy({ $0.kwh == nil }), try await energy.latest(floor: floor) == nil {
             throw Problem.notFound("floor", "floor \(floor) has never reported")
@@ -55,15 +56,13 @@ struct ConsumptionRoutes {
     }
 
     private static func csv(_ items: [Consumption], floor: Int, zone: CivilZone, hasQuality: Bool) -> Response {
-        // A script that expects five columns keeps working for every meter that does not export.
-        let hasExport = items.contains { $0.exportedKwh != nil }
-        var text = "floor,from,to,kwh,complete\(hasExport ? ",exported_kwh" : "")\(hasQuality ? ",quality" : "")\n"
+        var text = "floor,from,to,kwh,complete,exported_kwh\(hasQuality ? ",quality" : "")\n"
         for item in items {
             let kwh = item.kwh.map { "\($0.thousandths)" } ?? ""
-            let exported = hasExport ? "," + (item.exportedKwh.map { "\($0.thousandths)" } ?? "") : ""
+            let exported = item.exportedKwh.map { "\($0.thousandths)" } ?? ""
             let quality = hasQuality ? "," + item.quality.rawValue : ""
             let (from, to) = (EnergyTime.text(item.fromMs, zone: zone), EnergyTime.text(item.toMs, zone: zone))
-            text += "\(floor),\(from),\(to),\(kwh),\(item.isComplete)\(exported)\(quality)\n"
+            text += "\(floor),\(from),\(to),\(kwh),\(item.isComplete),\(exported)\(quality)\n"
         }
         return Response.text(text, type: "text/csv; charset=utf-8")
     }

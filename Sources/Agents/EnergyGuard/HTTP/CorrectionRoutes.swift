@@ -13,12 +13,16 @@ struct CorrectionRoutes {
     var routes: [Route] {
         [
             Route(
-                .get, "/floors/{n}/corrections", .client, .listCorrections(rules), touches: .path(.read, .floor, "n"),
-                list),
-            Route(.post, "/floors/{n}/corrections", .operator, .addCorrection(rules), touches: .closed, add),
+                .get, "/floors/{n}/corrections", .client, .listCorrections(rules), touches: .path(.read, .floor, "n")
+            ) { try await zoned().list($0) },
+            Route(.post, "/floors/{n}/corrections", .operator, .addCorrection(rules), touches: .closed) {
+                try await zoned().add($0)
+            },
             Route(.delete, "/floors/{n}/corrections/{id}", .operator, .undoCorrection(rules), touches: .closed, undo),
         ]
     }
+
+    private func zoned() async throws -> Self { Self(energy: try await energy.zoned()) }
 
     private func list(_ call: Call) async throws -> Response {
         Response.list(try await energy.corrections(floor: call.floor(rules)).entries.reversed().map(encoded))
@@ -49,13 +53,13 @@ struct CorrectionRoutes {
         func refusal(_ field: String, _ detail: String) -> Problem {
             .invalidBody([FieldError(field: field, detail: detail)])
         }
-        if let atMs = body.given("at")?.pastMs(rules) {
+        if let atMs = try body.pastMs("at", rules) {
             guard body.has("old_kwh") == body.has("new_kwh") else {
                 throw refusal("old_kwh", "expected both old_kwh and new_kwh, or neither")
             }
             return .swap(atMs: atMs, oldKwh: body.given("old_kwh")?.number, newKwh: body.given("new_kwh")?.number)
         }
-        let (fromMs, toMs) = (body["from"].pastMs(rules), body["to"].pastMs(rules))
+        let (fromMs, toMs) = (try body.pastMs("from", rules) ?? 0, try body.pastMs("to", rules) ?? 0)
         for (field, ms) in [("from", fromMs), ("to", toMs)] where !ms.isMultiple(of: QuarterEnergy.lengthMs) {
             throw refusal(field, "expected a whole quarter of an hour")
         }
@@ -102,8 +106,19 @@ extension Call {
 }
 
 extension BodyValue {
-    /// The value of ``Schema/past(_:)``, in milliseconds since 1970.
-    func pastMs(_ rules: EnergySettings) -> Int64 { EnergyTime.moment(text, zone: rules.baseline.zone) ?? 0 }
+    /// A member of the schema ``Schema/past(_:)``, in milliseconds since 1970. Only the building's zone shows whether it has passed.
+    func pastMs(_ name: String, _ rules: EnergySettings) throws(Problem) -> Int64? {
+        guard let text = given(name)?.text else { return nil }
+        guard let ms = EnergyTime.moment(text, zone: rules.baseline.zone),
+            ms <= rules.reading.latestMs(nowMs: EnergyTime.nowMs())
+        else {
+            throw .invalidBody([
+                FieldError(
+                    field: name, detail: "is in the future, or the clocks skipped it; only the past can be corrected")
+            ])
+        }
+        return ms
+    }
 }
 
 extension Schema {
@@ -113,11 +128,8 @@ extension Schema {
     /// A date or a time that has passed. Without an offset it is in the building's zone.
     static func past(_ rules: EnergySettings) -> Schema {
         text(10...40).validated {
-            guard let ms = EnergyTime.moment($0.text, zone: rules.baseline.zone), ms >= rules.reading.earliestMs else {
-                return "expected a date or a time from 2000 on, as in 2026-11-30 or 2026-11-30T08:15"
-            }
-            return ms > rules.reading.latestMs(nowMs: EnergyTime.nowMs())
-                ? "is in the future; only the past can be corrected" : nil
+            EnergyTime.moment($0.text, zone: .utc) ?? .min >= rules.reading.earliestMs
+                ? nil : "expected a date or a time from 2000 on, as in 2026-11-30 or 2026-11-30T08:15"
         }
     }
 

@@ -52,7 +52,7 @@ struct DeviceRoutes {
             guard let state, let reading = state.lastKnown else { return }
             $0.member("format", state.format.rawValue)
             $0.member("last_seen", EnergyTime.text(state.seen))
-            if let problem = state.problem { $0.member("problem", problem) }
+            if let problem = state.notice { $0.member("problem", problem) }
             $0.name("values")
             $0.object {
                 let values = [reading.kwh, reading.exportedKwh, reading.kw, reading.amp, reading.volt]
@@ -137,7 +137,7 @@ extension Operation {
             .required("id", .text), .required("floor", .floor(rules).orNull, "Null until it is assigned."),
             .optional("format", .words(DeviceFormat.self)),
             .optional("last_seen", .moment, "Absent if it has not reported."),
-            .optional("problem", .text, "What was wrong with its last message."),
+            .optional("problem", .text, "What was wrong with its last message or its clock."),
             mapping, .optional("fields", .map(.number), "The numbers in the last message of a Tasmota script."),
             .optional("values", values, "The newest value of each quantity."),
         ])

@@ -96,7 +96,7 @@ struct FloorRoutes {
             if let name { floor.name = name } else if clearsName { floor.name = nil }
             if let hidden { floor.hidden = hidden }
         }
-        let fromMs = body.given("valid_from")?.pastMs(energy.settings.rules)
+        let fromMs = try await body.pastMs("valid_from", energy.zoned().settings.rules)
         let corrections = [
             body.given("factor").map { MeterCorrection.factor(factor: $0.number, fromMs: fromMs) },
             body.given("net_phases").map { MeterCorrection.netPhases(isOn: $0.flag, fromMs: fromMs) },

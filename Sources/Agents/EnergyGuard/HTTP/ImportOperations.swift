@@ -109,15 +109,15 @@ extension Schema {
     }
 
     fileprivate static func preview(_ rules: EnergySettings) -> Schema {
-        let days = Schema.list(.object([.required("date", .text)] + energy))
+        let days = Schema.list(
+            .object(
+                [.required("date", .text)] + energy + [
+                    .optional("missing", .flag, "True if the day's consumption is unknown.")
+                ]))
         let choices = Schema.list(.object(["option", "value", "meaning"].map { .required($0, .text) }))
         return object([
             .required("understood", .list(.text), "How the file was read, in sentences."),
             .required("warnings", .list(.text)), .required("skipped", .count, "Lines that are not readings."),
-            .optional(
-                "questions", .list(.object([.required("text", .text), .required("choices", choices)])),
-                "The guesses that the file does not prove, each with the options that answer it. An import makes them, and warns."
-            ),
             .required("floors", .list(.object(part(rules) + [.required("days", days)]))),
             .required(
                 "unused", choices,

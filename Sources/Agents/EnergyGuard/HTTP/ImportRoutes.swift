@@ -35,11 +35,7 @@ final class ImportRoutes: Sendable {
     }
 
     @Sendable private func preview(_ call: Call) async throws -> Response {
-        try await withFile(of: call, isPreview: true) { file in
-            var summary = file.summary
-            summary.warnings = warnings(of: file)
-            return .json(try JSONDocument.encode(summary))
-        }
+        try await withFile(of: call) { .json(try JSONDocument.encode($0.summary)) }
     }
 
     @Sendable private func create(_ call: Call) async throws -> Response { try await store(call, replacing: nil) }
@@ -63,6 +59,7 @@ final class ImportRoutes: Sendable {
         let after = try PageCursor.place(.imports, in: call.query).map { String(decoding: $0, as: UTF8.self) }
         let floor = try call.query.integer("floor", in: energy.settings.rules.reading.floors)
         let readable = call.identity.readableFloors
+        let energy = try await energy.zoned()
         let found = try await energy.listImports(after: after, limit: limit + 1) { floors in
             floor.map(floors.contains) != false && readable?.isSuperset(of: floors) != false
         }
@@ -79,7 +76,7 @@ final class ImportRoutes: Sendable {
     /// Returns the import that the path names, if the client has this access to all its floors.
     private func listing(_ call: Call, _ access: Access) async throws -> ImportListing {
         let id = call.parameter("id")
-        guard let listing = try await energy.imports.document(id: id).flatMap(energy.listing) else {
+        guard let listing = try await energy.imports.document(id: id).flatMap(energy.zoned().listing) else {
             throw ImportError.unknown(id: id)
         }
         for part in listing.floors { try call.identity.require(access, .floor, String(part.floor)) }
@@ -90,6 +87,7 @@ final class ImportRoutes: Sendable {
         // A correction is for the same floor unless the request says otherwise.
         let isOfOneFloor = replaced?.floors.count == 1 && call.query["floor-column"] == nil
         return try await withFile(of: call, floor: isOfOneFloor ? replaced?.floors.first?.floor : nil) { file in
+            let energy = try await energy.zoned()
             try await energy.makeTopics()
             let name = call.query["name"] ?? replaced?.name ?? "upload"
             let overrides = try call.query.flag("override") ?? replaced?.override ?? false
@@ -97,25 +95,20 @@ final class ImportRoutes: Sendable {
                 ImportFile(file, name: name, overrides: overrides), replacing: replaced?.id)
             var listing = energy.listing(of: result.document)
             listing?.repeated = result.isRepeated
-            listing?.warnings = await energy.warnings(about: result) + warnings(of: file)
+            listing?.warnings = await energy.warnings(about: result) + file.summary.warnings
             return .json(
                 try JSONDocument.encode(listing), status: replaced == nil && !result.isRepeated ? .created : .ok)
         }
     }
 
-    private func warnings(of file: MeterFile) -> [String] {
-        file.summary.warnings + (energy.settings.givenZone == nil ? file.summary.warningsWithoutZone : [])
-    }
-
     /// Reads the request's file on a thread of its own, checks the client's rights for its floors, and passes it to `body`.
     private func withFile(
-        of call: Call, floor: Int? = nil, isPreview: Bool = false, _ body: (MeterFile) async throws -> Response
+        of call: Call, floor: Int? = nil, _ body: (MeterFile) async throws -> Response
     ) async throws
         -> Response
     {
-        let settings = energy.settings
-        var options = try MeterFileOptions(zone: settings.rules.baseline.zone, isZoneAssumed: settings.givenZone == nil)
-        { call.query[$0] }
+        let zone = try await energy.zone()
+        var options = try MeterFileOptions(zone: zone ?? .utc, isZoneAssumed: zone == nil) { call.query[$0] }
         options.floor = options.floor ?? floor
         defer { filesInProgress.withLock { $0 -= 1 } }
         let inProgress = filesInProgress.withLock { count in
@@ -126,7 +119,7 @@ final class ImportRoutes: Sendable {
             throw Problem.overloaded("this gateway is working on \(Self.filesMax) files already")
         }
         let file = try await NIOThreadPool.singleton.runIfActive { [options] in
-            try MeterFile(ByteSource(call.body), options: options, nowMs: EnergyTime.nowMs(), isPreview: isPreview)
+            try MeterFile(ByteSource(call.body), options: options, nowMs: EnergyTime.nowMs())
         }
         for part in file.summary.floors { try call.identity.require(.write, .floor, String(part.floor)) }
         return try await body(file)

@@ -12,9 +12,7 @@ struct PriceRoutes {
     let energy: EnergyStore
 
     /// The options of an import that also apply to prices.
-    fileprivate static let fileOptions = ["time-zone", "time", "day-first", "month-first", "decimal"]
-
-    private var zone: CivilZone { energy.settings.rules.baseline.zone }
+    fileprivate static let fileOptions = ["time-zone", "time", "day-first", "month-first", "decimal", "encoding"]
 
     var routes: [Route] {
         [
@@ -26,7 +24,10 @@ struct PriceRoutes {
     }
 
     private func add(_ call: Call) async throws -> Response {
-        let options = try MeterFileOptions(zone: zone) { Self.fileOptions.contains($0) ? call.query[$0] : nil }
+        let zone = try await energy.zone()
+        let options = try MeterFileOptions(zone: zone ?? .utc, isZoneAssumed: zone == nil) {
+            Self.fileOptions.contains($0) ? call.query[$0] : nil
+        }
         let hints = PriceFile.Hints(
             column: call.query["column"], area: call.query["area"],
             unit: try call.query.word("unit", PriceFile.Unit.self),
@@ -45,6 +46,7 @@ struct PriceRoutes {
 
     private func coverage(notes: [String]) async throws -> Response {
         let spans = try await energy.pricedSpans()
+        let zone = try await energy.zone() ?? .utc
         return Response.object {
             $0.objects("spans", spans) {
                 $0.members(of: $1.range, zone: zone)

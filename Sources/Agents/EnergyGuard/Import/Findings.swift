@@ -5,8 +5,6 @@ struct Findings: Sendable {
 
     var understood: [String]
     var warnings: [String] = []
-    /// In the order in which they should be answered.
-    var questions: [MeterFileQuestion] = []
     /// The columns of changing numbers that are not used.
     var unused: [MeterFileRefusal.Choice] = []
     private(set) var skipped = 0

@@ -11,39 +11,28 @@ package struct MeterFile: Sendable {
     /// Each sheet of a workbook is tried, up to this many.
     private static let sheetsMax = 40
 
-    /// Each trial of a choice reads the file again. A refusal's choices are tried on files up to this size.
-    private static let verifiedBytesMax = 1 << 20
-    /// A preview tries the choices of its refusal or its questions if that reads at most this much.
+    /// Each trial of a choice reads the file again. A refusal's choices are tried if that reads at most this much.
     private static let triedBytesMax = 128 << 20
 
-    package private(set) var summary: MeterFileSummary
+    package let summary: MeterFileSummary
     private let start: MeterReadings
 
     /// Reads the whole file. `progress` receives a share from 0 to 1, and returns false to cancel.
-    ///
-    /// - Parameter isPreview: whether somebody may still answer a question, so that its choices are worth the time of their totals.
     package init(
-        _ source: ByteSource, options: MeterFileOptions, nowMs: Int64, isPreview: Bool = false,
-        progress: (Double) -> Bool = { _ in true }
+        _ source: ByteSource, options: MeterFileOptions, nowMs: Int64, progress: (Double) -> Bool = { _ in true }
     ) throws(MeterFileRefusal) {
         func report(_ share: Double) throws { guard progress(share) else { throw CancellationError() } }
         do {
-            let source = try Self.unpacked(source, options) { _ in try report(0) }
-            func trial(of choice: MeterFileRefusal.Choice) throws -> MeterFileSummary {
-                try Self.read(source, options.taking(choice), nowMs: nowMs) { _ in try report(1) }.summary
+            let text = try Self.unpacked(source, options) { _ in try report(0) }
+            func trial(of choices: [MeterFileRefusal.Choice]) throws -> MeterFileSummary {
+                let answered = try choices.reduce(options) { try $0.taking($1) }
+                return try Self.read(text, answered, nowMs: nowMs) { _ in try report(1) }.summary
             }
-            func affords(trials: Int) -> Bool { isPreview && trials * source.count <= Self.triedBytesMax }
-            var file: Self
             do {
-                file = try Self.read(source, options, nowMs: nowMs, progress: report)
-            } catch let refusal as MeterFileRefusal
-                where source.count <= Self.verifiedBytesMax || affords(trials: refusal.choices.count)
-            {
+                self = try Self.read(text, options, nowMs: nowMs, progress: report)
+            } catch let refusal as MeterFileRefusal where refusal.choices.count * text.count <= Self.triedBytesMax {
                 throw refusal.choices.isEmpty ? refusal : try refusal.verified(by: trial)
             }
-            let tries = affords(trials: file.summary.trialCount)
-            try file.summary.showTotals { tries ? try trial(of: $0) : nil }
-            self = file
         } catch {
             throw error is CancellationError
                 ? MeterFileRefusal("the import was cancelled") : MeterFileRefusal(wrapping: error)
@@ -64,13 +53,13 @@ package struct MeterFile: Sendable {
         summary = try MeterFileSummary(start, conversion: plan.conversion) { reading in
             try progress(Self.planned + (1 - Self.planned) * recording.share(before: reading))
         }
-        summary.isInUTC = recording.isInUTC
     }
 
-    /// Returns the file in a ZIP download, and any other file as it is.
+    /// Returns the file in a ZIP download, or else the file itself, with its text in UTF-8.
     private static func unpacked(_ source: ByteSource, _ options: MeterFileOptions, progress: ByteSource.Progress)
         throws -> ByteSource
     {
+        let source = try options.encoding.decode(source, progress: progress)
         guard try FileFormat(of: source) == .zip, case let archive = try ZipArchive(source), !archive.isWorkbook,
             !archive.contains("mimetype")
         else {
@@ -87,7 +76,7 @@ package struct MeterFile: Sendable {
                 ?? "the archive has \(all.count) files, and an import takes one"
             throw MeterFileRefusal(reason, all.map { .init(.member, $0, "") })
         }
-        return try archive.extract(paths[0], progress: progress)
+        return try options.encoding.decode(archive.extract(paths[0], progress: progress), progress: progress)
     }
 
     /// Reads a table as one run of rows. Its blocks are series of their own if that fails, or if their headers disagree.
@@ -103,7 +92,9 @@ package struct MeterFile: Sendable {
                 throw MeterFileRefusal("the headers of the file's blocks disagree")
             }
             self = try Self(recording, options, nowMs: nowMs, progress: progress)
-        } catch is MeterFileRefusal where recording.hasBlocks && !options.separatesBlocks {
+        } catch let refusal as MeterFileRefusal
+            where recording.hasBlocks && !options.separatesBlocks && !refusal.asksOnlyForConvention
+        {
             options.separatesBlocks = true
             self = try Self(record(options), options, nowMs: nowMs, progress: progress)
         }
@@ -129,6 +120,9 @@ package struct MeterFile: Sendable {
             throw MeterFileRefusal("the workbook has \(all.count) sheets, \(all.map(\.name).cited)", choices)
         }
         // Sheets of notes and totals have no series. A sheet that is only ambiguous is still a candidate.
+        func hasReadings(_ result: Result<Self, MeterFileRefusal>) -> Bool {
+            if case .failure(let refusal) = result { refusal.asksOnlyForConvention } else { true }
+        }
         var found: [(name: String, rows: Int, result: Result<Self, MeterFileRefusal>)] = []
         for sheet in sheets {
             let rows = try sheet.head().count
@@ -138,12 +132,12 @@ package struct MeterFile: Sendable {
                 }
                 found.append((sheet.name, rows, .success(file)))
             } catch let refusal as MeterFileRefusal { found.append((sheet.name, rows, .failure(refusal))) }
-            let plausible = found.filter { (try? $0.result.get()) != nil }
+            let plausible = found.filter { hasReadings($0.result) }
             guard plausible.count > 1 else { continue }
             throw MeterFileRefusal("several sheets have readings, such as \(plausible.map(\.name).cited)", choices)
         }
         let longest = found.max { $0.rows < $1.rows } ?? found[0]
-        guard let read = found.first(where: { (try? $0.result.get()) != nil }) else { return try longest.result.get() }
+        guard let read = found.first(where: { hasReadings($0.result) }) else { return try longest.result.get() }
         guard read.rows >= longest.rows else {
             throw MeterFileRefusal(
                 "sheet \(read.name.cited) has readings, but the longer sheet \(longest.name.cited) is not understood",

@@ -2,6 +2,7 @@ import ApplicationKit
 import CSV
 package import EnergyGuardRules
 import Settings
+import Tables
 
 /// What the user says about a file. Everything that is left out is inferred.
 package struct MeterFileOptions: Sendable {
@@ -17,7 +18,7 @@ package struct MeterFileOptions: Sendable {
         case unit, every, stamps
         case monthFirst = "month-first"
         case dayFirst = "day-first"
-        case decimal, select, sheet, member
+        case decimal, encoding, select, sheet, member
         case netPhases = "net-phases"
         case sameTime = "same-time"
     }
@@ -57,6 +58,7 @@ package struct MeterFileOptions: Sendable {
     private(set) var sameTime: SameTime?
     private(set) var isMonthFirst: Bool?
     private(set) var decimal: NumberText.Marks?
+    private(set) var encoding = TextEncoding.unnamed
     private var given: [Name: String] = [:]
 
     /// Reads the options from flags or query parameters. `zone` applies unless `time-zone` is given.
@@ -73,6 +75,9 @@ package struct MeterFileOptions: Sendable {
         where column(one) != nil && column(other) != nil {
             throw .usage("--\(one.rawValue) and --\(other.rawValue) contradict each other: give one of them")
         }
+        if let usage = column(.usage), ColumnChoice(usage).name == column(.meanPower).map(ColumnChoice.init)?.name {
+            throw .usage("--usage and --mean-power name the same column: give one of them")
+        }
         if let empty = Name.allCases.first(where: { given[$0] == "" }) {
             throw .usage("--\(empty.rawValue) needs a value")
         }
@@ -82,6 +87,7 @@ package struct MeterFileOptions: Sendable {
         do { self.zone = try given[.timeZone].map(ZoneFile.zone(named:)) ?? zone } catch {
             throw MeterFileRefusal(wrapping: error)
         }
+        do { encoding = try TextEncoding(given[.encoding]) } catch { throw .usage("\(error)") }
         floor = try parse(.floor, "a whole number") { Int($0) }
         nominalVoltage = try parse(.nominalVoltage, "a voltage, as in 230") {
             Double($0).flatMap { $0.isFinite ? $0 : nil }
@@ -100,10 +106,10 @@ package struct MeterFileOptions: Sendable {
 
     /// The options after the user has taken a choice. One that names the consumption replaces another that does.
     func taking(_ choice: MeterFileRefusal.Choice) throws(MeterFileRefusal) -> Self {
-        let consumption = [Name.energy, .usage, .meanPower].map(\.rawValue)
+        let rivals = [[Name.energy, .usage, .meanPower], [.power, .meanPower]].map { $0.map(\.rawValue) }
         var options = try Self(zone: zone, isZoneAssumed: isZoneAssumed) { name in
             if name == choice.option { return choice.value }
-            let isReplaced = consumption.contains(choice.option) && consumption.contains(name)
+            let isReplaced = rivals.contains { $0.contains(choice.option) && $0.contains(name) }
             return Name(rawValue: name).flatMap { isReplaced && !excludes($0) ? nil : given[$0] }
         }
         options.floor = floor
@@ -123,7 +129,14 @@ package struct MeterFileOptions: Sendable {
     /// Whether an option is `none`.
     func excludes(_ name: Name) -> Bool { given[name] == "none" }
 
-    /// Whether the user names columns. The defaults that release 0.1.0 had then stand where inference would refuse.
+    /// Is called for a file whose times are local.
+    func requireZone() throws(MeterFileRefusal) {
+        guard isZoneAssumed else { return }
+        throw MeterFileRefusal(
+            "the file's times are local, and neither it nor the building has a time zone such as Europe/Rome",
+            [.init(.timeZone, "UTC")])
+    }
+
     var namesColumns: Bool { given[.time] != nil || Self.quantities.contains { column($0.key) != nil } }
 
     /// The conditions of `select`, all of which a row must meet.

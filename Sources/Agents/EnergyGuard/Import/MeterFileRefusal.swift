@@ -1,27 +1,17 @@
 import Tables
 
 /// Why a file is not imported, with the options that would decide.
-package struct MeterFileRefusal: Error, Encodable, Equatable, Sendable, CustomStringConvertible {
+package struct MeterFileRefusal: Error, Equatable, Sendable, CustomStringConvertible {
     /// One way to read the file.
     package struct Choice: Encodable, Equatable, Sendable, CustomStringConvertible {
-        private enum CodingKeys: CodingKey {
-            case option, value, meaning
-        }
-
         /// One of ``MeterFileOptions/names``.
         package var option: String
         /// `true` for an option without a value.
         package var value: String
         /// What the file then says.
         package var meaning: String
-        /// Set if the meaning is to be the choice's energy.
-        private(set) var total: Total?
 
-        init(_ option: MeterFileOptions.Name, _ value: String, total: Total) {
-            (self.option, self.value, meaning, self.total) = (option.rawValue, value, "", total)
-        }
-
-        init(_ option: MeterFileOptions.Name, _ value: String = "true", _ meaning: String) {
+        init(_ option: MeterFileOptions.Name, _ value: String, _ meaning: String = "") {
             (self.option, self.value, self.meaning) = (option.rawValue, value, meaning)
         }
 
@@ -31,19 +21,12 @@ package struct MeterFileRefusal: Error, Encodable, Equatable, Sendable, CustomSt
         var flag: String {
             guard value != "true" else { return "--\(option)" }
             let isPlain = value.allSatisfy { $0.isLetter || $0.isNumber || "._-+:/=".contains($0) }
-            let word =
-                isPlain
-                ? value
-                : value.shellQuoted
-            return "--\(option)\(value.hasPrefix("-") ? "=" : " ")\(word)"
+            return "--\(option)\(value.hasPrefix("-") ? "=" : " ")\(isPlain ? value : value.shellQuoted)"
         }
     }
 
-    private enum CodingKeys: CodingKey {
-        case reason, choices
-    }
-
     static let choicesMax = 12
+    private static let trialsOfChoiceMax = 3
 
     package let reason: String
     package let choices: [Choice]
@@ -55,37 +38,50 @@ package struct MeterFileRefusal: Error, Encodable, Equatable, Sendable, CustomSt
         self.choices = Array(choices.prefix(Self.choicesMax))
     }
 
-    /// Tries each choice, and drops those that end in a refusal without further choices. Where the others give different energy,
-    /// each names its own.
-    func verified(by read: (Choice) throws -> MeterFileSummary) throws -> Self {
-        var working: [(choice: Choice, result: String?)] = []
-        var deadEnd: String?
-        for choice in choices {
+    /// Whether the file has a series of readings, of which only the unit, the zone or the meaning of its times is open.
+    var asksOnlyForConvention: Bool {
+        [MeterFileOptions.Name.unit, .timeZone, .stamps].contains { $0.rawValue == choices.first?.option }
+    }
+
+    /// Tries each choice. One that ends in an import names its total, and one that ends in a refusal without choices is dropped.
+    func verified(by read: ([Choice]) throws -> MeterFileSummary) throws -> Self {
+        let stamps = MeterFileOptions.Name.stamps.rawValue
+        // Later questions get their first answer, which the text names unless it leaves the total as it is.
+        func totals(after taken: [Choice]) throws -> String {
             do {
-                let summary = try read(choice)
-                working.append((choice.total == nil ? choice : choice.showing(kwh: summary.kwh), summary.totals))
-            } catch let next as Self {
-                // A choice that replaces a flag contradicts that flag here.
-                if !next.choices.isEmpty || next.isUsageError || next.reason == reason && choice.option != "select" {
-                    working.append((choice, nil))
-                } else {
-                    deadEnd = deadEnd ?? next.reason
-                }
+                let named = taken.dropFirst().filter { $0.option != stamps }.map(\.flag)
+                return try read(taken).totals + (named.isEmpty ? "" : " with \(named.joined(separator: " "))")
+            } catch let next as Self where taken.count < Self.trialsOfChoiceMax {
+                if let first = next.choices.first, first.option == stamps { return try totals(after: taken + [first]) }
+                guard let first = next.choices.first, let text = try? totals(after: taken + [first]) else { throw next }
+                return text
             }
         }
+        var working: [Choice] = []
+        var deadEnd: String?
+        for var choice in choices {
+            do {
+                choice.meaning += (choice.meaning.isEmpty ? "about " : ", about ") + (try totals(after: [choice]))
+            } catch let next as Self {
+                guard !next.choices.isEmpty else {
+                    deadEnd = deadEnd ?? next.reason
+                    continue
+                }
+            }
+            working.append(choice)
+        }
         if working.isEmpty, let deadEnd { return Self("\(reason), and no answer helps, because \(deadEnd)") }
-        let differ = Set(working.compactMap(\.result)).count > 1
-        return Self(
-            reason,
-            working.map { choice, result in
-                var choice = choice
-                if differ, choice.meaning.isEmpty { choice.meaning = result ?? "" }
-                return choice
-            })
+        return Self(reason, working)
     }
 
     /// Takes over the message of a lower layer.
-    init(wrapping error: any Error) { self = error as? Self ?? Self("\(error)") }
+    init(wrapping error: any Error) {
+        guard let mismatch = error as? TextEncoding.Mismatch, !mismatch.readings.isEmpty else {
+            self = error as? Self ?? Self("\(error)")
+            return
+        }
+        self.init(mismatch.reason, mismatch.readings.map { Choice(.encoding, $0.name, $0.word) })
+    }
 
     static func usage(_ reason: String) -> Self {
         var refusal = Self(reason)

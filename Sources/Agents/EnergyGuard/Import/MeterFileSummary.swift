@@ -6,15 +6,17 @@ package struct MeterFileSummary: Encodable, Sendable {
     /// The energy of one day in the building's zone.
     package struct Day: Encodable, Sendable {
         private enum CodingKeys: String, CodingKey {
-            case date, kwh
+            case date, kwh, missing
             case exportedKwh = "exported_kwh"
         }
 
         /// As in `2026-11-16`.
         package var date: String
         package var kwh: Double
-        /// Nil if the file has no export.
+        /// Nil if the file has no export on this day.
         package var exportedKwh: Double?
+        /// True if the file has no consumption on this day, so that `kwh` says nothing.
+        package var missing: Bool?
     }
 
     /// The readings of one floor.
@@ -55,7 +57,7 @@ package struct MeterFileSummary: Encodable, Sendable {
     }
 
     private enum CodingKeys: String, CodingKey {
-        case understood, warnings, questions, floors, skipped, unused
+        case understood, warnings, floors, skipped, unused
         case withoutRegister = "without_register"
     }
 
@@ -63,41 +65,31 @@ package struct MeterFileSummary: Encodable, Sendable {
     package var understood: [String] = []
     /// Assumptions, and the first skipped lines.
     package var warnings: [String] = []
-    /// Each is among the warnings too.
-    package var questions: [MeterFileQuestion] = []
     package var floors: [Floor] = []
     /// The columns of changing numbers that are not used, each with its total and the option that makes it the consumption.
     package var unused: [MeterFileRefusal.Choice] = []
     /// Whether the energy depends on what the power did between its samples.
     var isEstimated = false
-    /// Whether the file's clock shows UTC.
-    var isInUTC = false
     /// The lines that are not readings.
     package var skipped = 0
     /// The readings whose register is missing or shows an error code.
     package var withoutRegister = 0
     /// See ``MeterReadings/missing``.
-    var missing: [Int: [Range<Int64>]] = [:]
+    var missing: [Int: MissingTimes] = [:]
 }
 
 extension MeterFileSummary {
     /// Joined and held samples may differ by this share of the energy, which then still counts as measured.
     private static let integrationShareMax = 0.03
 
+    /// The drawn energy of all floors.
+    var kwh: Double { floors.map(\.kwh).reduce(0, +) }
+
     /// The energy of all floors in a few words.
     var totals: String {
         let exported = floors.compactMap(\.exportedKwh).reduce(0, +)
         return "\(kwh.thousandths) kWh"
             + (exported > 0 ? ", \(exported.thousandths) kWh exported" : "")
-    }
-
-    /// The further warnings for a building that has no time zone.
-    var warningsWithoutZone: [String] {
-        let text =
-            "The building has no time zone, so its days and its tariff's bands are in UTC, unlike the file's times. "
-            + "Restart the gateways and agents with the setting energy.time-zone, as in STORMO_ENERGY_TIME_ZONE=Europe/Rome. "
-            + "The file need not be imported again."
-        return isInUTC ? [] : [text]
     }
 
     /// Converts all rows once. `progress` receives the time of the latest reading.
@@ -120,7 +112,7 @@ extension MeterFileSummary {
                 batch = try readings.next()
             }
             energy.finish()
-            floor.setDays(drawn: energy.days[.drawn] ?? [:], exported: energy.days[.exported] ?? [:])
+            floor.setDays(energy.days, missing: readings.missing[floor.floor] ?? MissingTimes(), zone: conversion.zone)
             if let (count, firstMs) = energy.doubts, warnings.count < Findings.namedMax {
                 warnings.append(
                     "The register of floor \(floor.floor) falls, jumps or stalls in \(count) of its quarter hours, first at "
@@ -129,8 +121,7 @@ extension MeterFileSummary {
             }
             floors.append(floor)
         }
-        (understood, questions) = (readings.findings.understood, readings.findings.questions)
-        warnings = questions.map(\.warning) + readings.findings.warnings + warnings
+        (understood, warnings) = (readings.findings.understood, readings.findings.warnings + warnings)
         (missing, unused) = (readings.missing, readings.findings.unused)
         isEstimated = abs(readings.heldSurplusKwh) > max(0.001, Self.integrationShareMax * kwh)
         if isEstimated {
@@ -142,7 +133,7 @@ extension MeterFileSummary {
         if skipped > Findings.namedMax {
             warnings.append("\(skipped) lines are skipped in all, and their energy may be missing from the totals.")
         }
-        if readings.gaps > 0 { warnings.append(conversion.warning(gaps: readings.gaps)) }
+        warnings += conversion.warnings(about: readings.gaps)
         guard floors.isEmpty else { return }
         throw MeterFileRefusal(
             "no row is a valid reading" + (readings.findings.firstSkipped.map { ", such as \($0)" } ?? ""))
@@ -150,12 +141,17 @@ extension MeterFileSummary {
 }
 
 extension MeterFileSummary.Floor {
-    fileprivate mutating func setDays(drawn: [Int64: Double], exported: [Int64: Double]) {
+    fileprivate mutating func setDays(_ energy: [EnergyFlow: [Int64: Double]], missing: MissingTimes, zone: CivilZone) {
+        let (drawn, exported) = (energy[.drawn] ?? [:], energy[.exported] ?? [:])
         let sorted = drawn.merging(exported.mapValues { _ in 0 }) { kwh, _ in kwh }.sorted { $0.key < $1.key }
         days = sorted.map { day, kwh in
-            MeterFileSummary.Day(
+            let time =
+                (ConsumptionPeriod.begin(ofDay: day, zone: zone)..<ConsumptionPeriod.begin(ofDay: day + 1, zone: zone))
+                .clamped(to: fromMs..<toMs)
+            return MeterFileSummary.Day(
                 date: String(EnergyTime.text(day * CivilTime.dayMs).prefix(10)), kwh: kwh.thousandths,
-                exportedKwh: exported[day].map(\.thousandths))
+                exportedKwh: missing.covers(time, of: .exported) ? nil : exported[day].map(\.thousandths),
+                missing: missing.covers(time, of: .drawn) ? true : nil)
         }
         kwh = sorted.reduce(0) { $0 + $1.value }.thousandths
         exportedKwh = exported.isEmpty ? nil : exported.values.sorted().reduce(0, +).thousandths

@@ -3,6 +3,16 @@ import CSV
 package import EnergyGuardRules
 package import Tables
 
+/// A file to replay that needs an answer. Of an import's flags, a replay has only `--time-zone`.
+struct UnclearReplay: Error, CustomStringConvertible {
+    let refusal: MeterFileRefusal
+
+    var description: String {
+        guard refusal.choices[0].option != MeterFileOptions.Name.timeZone.rawValue else { return "\(refusal)" }
+        return "\(refusal) to `stormo energy import FILE --floor N --dry-run`, and take its output as the file"
+    }
+}
+
 extension MeterSeries {
     /// Reads a file to replay: by the fixed columns of a ``MeterFormat`` if it has them, and otherwise as an import without flags does.
     ///
@@ -11,8 +21,10 @@ extension MeterSeries {
         let table: Table
         do { table = try Table(source, headers: MeterFormat.allCases.map(\.columns)) } catch let problem {
             do { try self.init(inferring: source, settings) } catch let refusal as MeterFileRefusal {
+                guard refusal.choices.isEmpty else { throw UnclearReplay(refusal: refusal) }
                 let other =
-                    refusal.reason == "\(problem)" ? "" : "; an import without flags refuses it too: \(refusal.reason)"
+                    "\(problem)".hasPrefix(refusal.reason)
+                    ? "" : "; an import without flags refuses it too: \(refusal.reason)"
                 throw MeterFileError.unknownFormat("\(problem)\(other)")
             }
             return

@@ -40,8 +40,20 @@ enum MQTTAgent: OptionalAgent {
         let library: Mosquitto
         do { library = try Mosquitto.shared.get() } catch { throw .refused(error.description) }
         let energy = try EnergyStore(context.settings, client: context.client, logger: context.logger)
-        let subscriber = MQTTSubscriber(
-            configuration, library: library, zone: energy.settings.rules.baseline.zone, cluster: context.client,
+        return try ZonedService(energy, context, storesSetting: false) { zoned in
+            // The agent's own setting is the zone of its devices.
+            let zone = energy.settings.zone ?? zoned.settings.rules.baseline.zone
+            let subscriber = subscriber(configuration, library, zone: zone, energy, context)
+            return (subscriber, { subscriber.statistics })
+        }
+    }
+
+    private static func subscriber(
+        _ configuration: BrokerConfiguration, _ library: Mosquitto, zone: CivilZone, _ energy: EnergyStore,
+        _ context: AgentContext
+    ) -> MQTTSubscriber<StormoClient> {
+        MQTTSubscriber(
+            configuration, library: library, zone: zone, cluster: context.client,
             name: context.name, logger: context.logger
         ) { readings in
             // The agent may start before any other, or the topic may have been deleted.
@@ -52,8 +64,6 @@ enum MQTTAgent: OptionalAgent {
                 }
             }
         }
-        context.statistics.add { subscriber.statistics }
-        return subscriber
     }
 
     /// Reads the settings, and refuses those that contradict each other.

@@ -36,7 +36,9 @@ extension Notifier {
         + [sendmail.definition, mailFrom.definition, resend.definition]
 
     /// Returns nil if the settings name no destination.
-    init?(_ settings: ResolvedSettings, client: StormoClient, logger: Logger) throws(ConfigurationError) {
+    init?(_ settings: ResolvedSettings, store: EnergyStore, client: StormoClient, logger: Logger)
+        throws(ConfigurationError)
+    {
         var destinations: [Destination] = []
         for setting in [Self.secretList, Self.openList] {
             let text = try settings.optional(setting) ?? ""
@@ -54,7 +56,7 @@ extension Notifier {
             sendmail: Sendmail(path: try settings.optional(Self.sendmail)),
             mailSender: try settings.optional(Self.mailFrom))
         self.init(
-            store: try EnergyStore(settings, client: client, logger: logger), client: client,
+            store: store, client: client,
             destinations: destinations,
             transports: transports, resendMs: try settings.value(Self.resend), logger: logger)
     }

@@ -40,7 +40,7 @@ struct PriceFile: Sendable {
 
     /// Throws ``MeterFileRefusal``, or the error of a file that is not a table. `options` say how its times and numbers are written.
     init(_ source: ByteSource, hints: Hints, options: MeterFileOptions) throws {
-        let table = try Table(Self.rows(of: source), marks: options.decimal) { _ in }
+        let table = try Table(Self.rows(of: options.encoding.decode(source)), marks: options.decimal) { _ in }
         guard (1...PriceSeries.quartersMax).contains(table.rowCount) else {
             throw MeterFileRefusal("expected 1 to \(PriceSeries.quartersMax) rows of prices, found \(table.rowCount)")
         }

@@ -9,7 +9,8 @@ enum EnergyGuardSettings {
     static let timeZone = Setting.text(
         .energy, "time-zone", default: "UTC",
         "Time zone of the building, as in Europe/Rome: what is a day, a weekday and a half hour. "
-            + "Commands and replays that lack it use that of the gateway that started last.")
+            + "A gateway stores it for all processes, and a detector if none is stored. Without any, days are in UTC and a tariff has no bands."
+    )
     static let notificationsMax = Setting.integer(
         .energy, "notifications-max", default: 1_000, in: 1...100_000, unit: "notifications",
         aliases: [EnvironmentAlias("NOTIFY_BUFFER_SIZE")],

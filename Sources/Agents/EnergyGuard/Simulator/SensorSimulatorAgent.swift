@@ -47,26 +47,33 @@ enum SensorSimulatorAgent: Agent {
             || [floors.definition, replay.definition, sampleBuilding.definition].contains(where: isGiven)
     }
 
-    /// A file that cannot be replayed is refused at once. It is read again if the gateways have a zone and this process has none.
+    /// Wrong settings are refused at once. A file that leaves a question open is read again in the building's zone, which may answer it.
     static func service(_ context: AgentContext) throws(ConfigurationError) -> any Service {
-        let shared = try EnergyAgentSettings(context.settings)
-        let unzoned = try simulator(context, shared)
-        guard shared.givenZone == nil, context.settings.isGiven(replay.definition) else { return unzoned }
-        let store = EnergyStore(client: context.client, settings: shared, logger: context.logger)
-        return ClosureService {
+        let store = try EnergyStore(context.settings, client: context.client, logger: context.logger)
+        var unzoned: SensorSimulator?
+        do { unzoned = try simulator(context, store.settings) } catch {
+            guard error is UnclearReplay, store.settings.zone == nil else { throw refusal(error) }
+        }
+        if let unzoned, store.settings.zone != nil { return unzoned }
+        return ClosureService { [unzoned] in
             try await untilEnded {
-                let stored = try await untilReachable(pausesMs: shared.pausesMs, context.logger) {
-                    try await store.storedZone()
+                let zoned = try await untilReachable(pausesMs: store.settings.pausesMs, context.logger) {
+                    try await store.zoned()
                 }
-                guard let stored else { return try await unzoned.run() }
-                var zoned = shared
-                zoned.setZone(stored)
-                try await simulator(context, zoned).run()
+                let running: SensorSimulator
+                do { running = try (zoned === store ? unzoned : nil) ?? simulator(context, zoned.settings) } catch {
+                    throw refusal(error)
+                }
+                try await running.run()
             }
         }
     }
 
-    private static func simulator(_ context: AgentContext, _ given: EnergyAgentSettings) throws(ConfigurationError)
+    private static func refusal(_ error: any Error) -> ConfigurationError {
+        error as? ConfigurationError ?? .refused("\(error)")
+    }
+
+    private static func simulator(_ context: AgentContext, _ given: EnergyAgentSettings) throws
         -> SensorSimulator
     {
         let settings = context.settings
@@ -81,10 +88,7 @@ enum SensorSimulatorAgent: Agent {
         var configuration = SensorSimulatorConfiguration()
         configuration.floors = try settings.value(floors)
         if let path = try settings.optional(replay) {
-            let series: MeterSeries
-            do { series = try SensorSource.meterFile(path: path, settings: shared.rules.replay) } catch {
-                throw .refused("\(error)")
-            }
+            let series = try SensorSource.meterFile(path: path, settings: shared.rules.replay)
             let stamps = ReplayStamps(rawValue: try settings.value(Self.stamps)) ?? .shifted
             let replaySpeed = try settings.optional(Self.replaySpeed) ?? speed
             configuration.source = .replay(series, speed: replaySpeed, stamps: stamps)

@@ -25,6 +25,8 @@ protocol BuildingDocument: Sendable {
     static var formatVersion: Int { get }
     /// Whether version 1 cannot express this document.
     var needsLatestFormat: Bool { get }
+    /// Whether the document means nothing without the building's time zone.
+    var needsZone: Bool { get }
     /// If the request changes only a part of the stored document, the function that applies it.
     var amendment: (@Sendable (Self) throws -> Self)? { get }
 }
@@ -32,6 +34,7 @@ protocol BuildingDocument: Sendable {
 extension BuildingDocument {
     static var formatVersion: Int { 1 }
     var needsLatestFormat: Bool { false }
+    var needsZone: Bool { false }
     var amendment: (@Sendable (Self) throws -> Self)? { nil }
 
     static var versionMember: Schema.Member {

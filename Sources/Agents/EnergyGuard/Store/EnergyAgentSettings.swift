@@ -5,8 +5,8 @@ package struct EnergyAgentSettings: Sendable {
     /// Numbers of the rules.
     package var rules = EnergySettings()
 
-    /// `energy.time-zone`; nil if it is not set.
-    private(set) var givenZone: CivilZone?
+    /// `energy.time-zone`, or the stored zone in the settings of ``EnergyStore/zoned()``; nil without one.
+    private(set) var zone: CivilZone?
 
     /// How long a reading stays in the history, ms: 30 days.
     package var historyTTLMs: UInt64 = 30 * 86_400_000
@@ -181,7 +181,7 @@ package struct EnergyAgentSettings: Sendable {
 
     /// Demo meters and files keep their own zone unless somebody says where the building is.
     mutating func setZone(_ zone: CivilZone) {
-        (givenZone, rules.baseline.zone, rules.simulator.zone, rules.replay.zone) = (zone, zone, zone, zone)
+        (self.zone, rules.baseline.zone, rules.simulator.zone, rules.replay.zone) = (zone, zone, zone, zone)
     }
 
     /// Until when the writes of a reading may be delayed, ms since 1970. Its producer's clock may be ahead.

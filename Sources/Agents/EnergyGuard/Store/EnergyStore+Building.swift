@@ -89,7 +89,9 @@ extension EnergyStore {
             try await listFloor(floor)
             _ = try await changeFloor(floor) { $0.name = $0.name ?? name }
         }
-        try await store(TariffDocument(tariff: SampleSite.tariff), if: .absent)
+        var tariff = SampleSite.tariff
+        if settings.zone == nil { tariff.bands = [] }
+        try await store(TariffDocument(tariff: tariff), if: .absent)
         try await store(MeterTreeDocument(tree: SampleSite.tree), if: .absent)
     }
 }

@@ -40,7 +40,7 @@ extension EnergyStore {
         } catch {
             logger.warning("waste has no cost, because the tariff is unreadable", metadata: ["error": "\(error)"])
         }
-        var tariffs = TariffSchedule(contract.periods, zone: zone)
+        var tariffs = TariffSchedule(contract.periods, zone: settings.zone)
         if tariffs?.isDynamic(in: fromMs..<toMs) == true {
             tariffs?.marketPrices = try await marketPrices(in: fromMs..<toMs)
         }

@@ -19,6 +19,7 @@ package final class EnergyStore: Sendable {
     package let settings: EnergyAgentSettings
     let logger: Logger
     let raisedSinceTrim: RaisedCounter
+    let zoneMemory = Mutex(BuildingZone.Memory())
 
     /// A store over a client.
     package init(client: any ApplicationCluster, settings: EnergyAgentSettings = EnergyAgentSettings(), logger: Logger)
@@ -28,6 +29,14 @@ package final class EnergyStore: Sendable {
         self.settings = settings
         self.logger = logger
         raisedSinceTrim = RaisedCounter()
+    }
+
+    /// The same documents with another time zone.
+    init(_ other: EnergyStore, in zone: CivilZone) {
+        var settings = other.settings
+        settings.setZone(zone)
+        (cluster, documents, self.settings) = (other.cluster, other.documents, settings)
+        (logger, raisedSinceTrim) = (other.logger, other.raisedSinceTrim)
     }
 
     /// Makes the three topics where they do not exist yet.

@@ -141,6 +141,8 @@ extension TariffDocument {
         replacesAll = body.given("replace")?.flag ?? false
     }
 
+    var needsZone: Bool { periods.contains(where: \.needsZone) }
+
     /// Sorts tariffs, and refuses those that contradict each other.
     private init(periods: [Tariff]) throws(EnergyInputError) {
         func refusal(_ field: String, _ detail: String) -> EnergyInputError {

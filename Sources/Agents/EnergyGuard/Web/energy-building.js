@@ -177,7 +177,7 @@ export class Building {
             byId("building-span"),
             `Data ${
                 last < outline.today ? `from ${dateName(first, "date")} to ${dateName(last, "date")}` : `since ${dateName(first, "date")}`
-            } · times in ${outline.time_zone}`,
+            } · times in ${outline.time_zone}${outline.time_zone_known ? "" : ", until Setup has a time zone"}`,
         );
         byId("building-actions").replaceChildren(link({ view: "report", month: null }, "Monthly report"));
         byId("glance").replaceChildren(...glance(outline.today, day, month));

@@ -2,6 +2,7 @@
 
 import { el } from "./dom.js";
 import { call, get, Problem, send, serverNow, session } from "./api.js";
+import { encodingSelect, inEncodingWords, labelled } from "./energy-editor.js";
 
 const PATH = "/admin/calendar";
 /** The gateway's limit for a calendar. */
@@ -18,11 +19,13 @@ export function mount(element) {
     const rows = el("tbody");
     const list = el("div", { hidden: true }, el("label", { class: "field" }, "Year", year), el("table", {}, rows));
     const file = el("input", { type: "file", accept: ".ics,.csv,.txt,.json", on: { change: uploadFile } });
+    const encoding = encodingSelect();
     const dates = el("textarea", { rows: 4, spellcheck: "false", placeholder: "2026-12-08 Name\n2026-12-24..2027-01-06 Winter closure" });
     const clear = el("button", { type: "button", on: { click: clearAll } }, "Remove all");
     const controls = el(
         "div",
         { class: "calendar-controls" },
+        labelled("Encoding", encoding),
         el("label", { class: "field" }, "Replace with a file (iCalendar or a list of dates)", file),
         el("label", { class: "field" }, "Or edit the dates, one date or range on each line", dates),
         el("p", {}, el("button", { type: "button", class: "primary", on: { click: saveDates } }, "Save dates"), " ", clear),
@@ -66,14 +69,14 @@ export function mount(element) {
         try {
             show(await request());
         } catch (problem) {
-            error.textContent = [problem.title ?? problem.message, problem.detail].filter(Boolean).join(": ");
+            error.textContent = inEncodingWords([problem.title ?? problem.message, problem.detail].filter(Boolean).join(": "));
         }
         controls.inert = false;
     }
 
     async function uploadFile() {
         const [chosen] = file.files;
-        if (chosen) await act(() => upload(chosen));
+        if (chosen) await act(() => upload(chosen, encoding.value));
         file.value = "";
     }
 
@@ -99,10 +102,11 @@ export function mount(element) {
     load();
 }
 
-async function upload(body) {
+async function upload(body, encoding = "") {
     if (body.size > FILE_BYTES_MAX) throw new Problem({ title: "The file is larger than 2 MiB", detail: "export fewer years" });
     const headers = { "Content-Type": "application/octet-stream" };
-    return (await send(PATH, { method: "PUT", headers, body, signal: AbortSignal.timeout(UPLOAD_TIMEOUT_MS) })).json();
+    const path = encoding ? `${PATH}?${new URLSearchParams({ encoding })}` : PATH;
+    return (await send(path, { method: "PUT", headers, body, signal: AbortSignal.timeout(UPLOAD_TIMEOUT_MS) })).json();
 }
 
 /** Joins consecutive days of the same name. */

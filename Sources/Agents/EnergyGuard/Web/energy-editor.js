@@ -133,3 +133,27 @@ export function readNumber(input, label) {
     if (!/^-?(\d+|\d*[.,]\d+)$/.test(text)) throw new InputError(`${label}: expected a number such as 0.25, found “${text}”.`);
     return Number(text.replace(",", "."));
 }
+
+const ENCODINGS = {
+    "": "UTF-8 or UTF-16",
+    "windows-1252": "Western European",
+    "windows-1250": "Central European",
+    "windows-1251": "Cyrillic",
+    "windows-1253": "Greek",
+    "windows-1254": "Turkish",
+    "windows-1257": "Baltic",
+    cp932: "Japanese",
+    gb18030: "Chinese",
+    cp949: "Korean",
+};
+
+/** A choice of the usual encodings of a file. */
+export function encodingSelect() {
+    const options = Object.entries(ENCODINGS).map(([value, text]) => el("option", { value }, value ? `${text} (${value})` : text));
+    return el("select", { name: "encoding" }, ...options);
+}
+
+/** Names the field where a message of the gateway names the flag. */
+export function inEncodingWords(message) {
+    return message.replace("name the file's encoding with", "choose the “Encoding”").replaceAll(" --encoding", "");
+}

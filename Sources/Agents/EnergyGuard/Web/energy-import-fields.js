@@ -33,6 +33,7 @@ export const SWITCHES = {
 export const LABELS = {
     floor: "Floor",
     "time-zone": "Time zone of the file",
+    encoding: "Encoding",
     ...Object.fromEntries(OPTIONS),
     ...Object.fromEntries(Object.entries(SWITCHES).map(([name, [label]]) => [name, label])),
 };

@@ -36,7 +36,7 @@ function dayTable(floor) {
             "tr",
             {},
             el("td", {}, day.date),
-            el("td", { class: "n" }, fixed(day.kwh, 2)),
+            el("td", { class: "n" }, fixed(day.missing ? null : day.kwh, 2)),
             hasExport ? el("td", { class: "n" }, fixed(day.exported_kwh, 2)) : null,
             el("td", {}, bar),
         );
@@ -70,25 +70,14 @@ function choiceButtons(choices, choose) {
     );
 }
 
-/** Only the first question is shown, because its answer may change the others. The browser's zone is a likely answer. */
-function questionNode({ text, choices }, choose) {
-    const zone = Intl.DateTimeFormat().resolvedOptions().timeZone;
-    const asksForZone = choices[0].option === "time-zone" && zone !== "UTC";
-    const offered = asksForZone ? [{ option: "time-zone", value: zone, meaning: "the zone of this computer" }, ...choices] : choices;
-    return note("warn question", el("p", {}, `${inFieldWords(text)} Answer this before the import:`), choiceButtons(offered, choose));
-}
-
-/** The nodes that show the response of `POST /imports/preview`. Each answer and unused column gets a button, which calls `choose`. */
+/** The nodes that show the response of `POST /imports/preview`. Each unused column gets a button, which calls `choose`. */
 export function previewNodes(summary, choose) {
     const further = summary.floors.length - FLOORS_MAX;
-    const questions = summary.questions ?? [];
-    const warnings = summary.warnings.filter((warning) => !questions.some(({ text }) => warning.startsWith(text)));
     return [
-        questions.length > 0 ? questionNode(questions[0], choose) : null,
         el("h3", {}, "How the file was read"),
         bullets(summary.understood),
-        warnings.length > 0 ? note("warn", bullets(warnings)) : null,
-        summary.unused?.length > 0 && questions.length === 0
+        summary.warnings.length > 0 ? note("warn", bullets(summary.warnings)) : null,
+        summary.unused?.length > 0
             ? note("", el("p", {}, "Take the consumption from another column:"), choiceButtons(summary.unused, choose))
             : null,
         ...summary.floors.slice(0, FLOORS_MAX).flatMap((floor) => [
@@ -102,9 +91,13 @@ export function previewNodes(summary, choose) {
 /** The node that shows a failed request. An ambiguous file gets a button for each way to read it, which calls `choose`. */
 export function refusalNode(problem, choose) {
     const choices = problem.document?.choices ?? [];
+    const zone = Intl.DateTimeFormat().resolvedOptions().timeZone;
+    const ownZone = choices[0]?.option === "time-zone" && !choices.some(({ value }) => value === zone)
+        ? [{ option: "time-zone", value: zone, meaning: "the zone of this computer" }]
+        : [];
     return note(
-        choices.length > 0 ? "warn" : "bad",
+        choices.length > 0 ? "warn question" : "bad",
         el("p", {}, sentence(inFieldWords(problem.message))),
-        choices.length > 0 ? choiceButtons(choices, choose) : null,
+        choices.length > 0 ? choiceButtons([...ownZone, ...choices], choose) : null,
     );
 }

@@ -3,6 +3,7 @@
 import { send } from "./api.js";
 import { el } from "./dom.js";
 import { number } from "./format.js";
+import { encodingSelect, labelled } from "./energy-editor.js";
 import { inFieldWords, LABELS, OPTIONS, SWITCHES } from "./energy-import-fields.js";
 import { announceChange, floorLink, importList } from "./energy-import-list.js";
 import { note, previewNodes, refusalNode } from "./energy-import-preview.js";
@@ -53,6 +54,7 @@ export function mount(element) {
             field(LABELS.floor, { name: "floor", type: "number", min: 0, step: 1 }),
             field(LABELS["time-zone"], { name: "time-zone", list: zones.id }),
             zones,
+            labelled(LABELS.encoding, encodingSelect()),
         ),
         checkbox("override"),
         el(
@@ -82,6 +84,7 @@ export function mount(element) {
 
     function forgetOptions() {
         form.elements["day-first"].checked = form.elements["month-first"].checked = false;
+        form.elements.encoding.value = "";
         for (const [name] of OPTIONS) form.elements[name].value = "";
     }
 
@@ -103,6 +106,7 @@ export function mount(element) {
     function decide({ option, value }) {
         if (CONSUMPTION.includes(option)) { for (const name of CONSUMPTION) form.elements[name].value = ""; }
         if (option === "mean-power") form.elements.power.value = "";
+        if (option === "power") form.elements["mean-power"].value = "";
         if (option in SWITCHES) form.elements[option].checked = true;
         else form.elements[option].value = value;
         preview();
@@ -118,7 +122,7 @@ export function mount(element) {
         show([working(`Reading ${file.name}…`)]);
         try {
             const summary = await upload("POST", "/imports/preview", {}, signal);
-            if (!signal.aborted) show(previewNodes(summary, decide), !summary.questions?.length);
+            if (!signal.aborted) show(previewNodes(summary, decide), true);
         } catch (problem) {
             if (signal.aborted) return;
             if (!problem.message.includes("give --floor")) return show([refusalNode(problem, decide)]);

@@ -3,7 +3,7 @@
 import { el } from "./dom.js";
 import { get, send, session } from "./api.js";
 import { rangeName } from "./energy-dates.js";
-import { explainProblem, InputError, labelled, statusLine } from "./energy-editor.js";
+import { encodingSelect, explainProblem, inEncodingWords, InputError, labelled, statusLine } from "./energy-editor.js";
 import { number } from "./format.js";
 
 const units = { "": "as the file says", mwh: "per MWh", cent: "cents per kWh", kwh: "per kWh" };
@@ -29,7 +29,7 @@ export function mount(element) {
         el("input", { placeholder: "if rows have several" }),
         el("input", { placeholder: "as the file says, or the building's" }),
     ];
-    const [unit, order] = [select(units), select(orders)];
+    const [unit, order, encoding] = [select(units), select(orders), encodingSelect()];
     const [message, run] = statusLine();
     const list = el("ul", { class: "history" });
     const fields = el(
@@ -37,7 +37,7 @@ export function mount(element) {
         {},
         labelled("CSV, Excel or JSON with a price for each hour or quarter of an hour", file),
         el("div", { class: "fields" }, labelled(labels.column, column), labelled("Unit", unit), labelled("Dates", order)),
-        el("div", { class: "fields" }, labelled(labels.area, area), labelled(labels["time-zone"], zone)),
+        el("div", { class: "fields" }, labelled(labels.area, area), labelled(labels["time-zone"], zone), labelled("Encoding", encoding)),
         el("div", { class: "actions" }, message, el("button", { type: "submit", class: "primary" }, "Add the prices")),
     );
 
@@ -50,17 +50,18 @@ export function mount(element) {
     }
 
     async function upload() {
-        const given = [["column", column.value], ["area", area.value], ["time-zone", zone.value], ["unit", unit.value], [
-            order.value,
-            "true",
-        ]];
+        const inputs = { column, area, "time-zone": zone, unit, encoding };
+        const given = [...Object.entries(inputs).map(([name, input]) => [name, input.value]), [order.value, "true"]];
         const query = new URLSearchParams(given.filter((pair) => pair.every(Boolean)));
         const response = await send(`/admin/prices?${query}`, {
             method: "PUT",
             headers: { "Content-Type": "application/octet-stream" },
             body: file.files[0],
         }).catch((problem) => {
-            throw problem.status === 422 ? new InputError(inFieldWords(explainProblem(problem))) : problem;
+            if (problem.status !== 422) throw problem;
+            const choices = (problem.document?.choices ?? []).filter(({ option }) => option === "encoding");
+            const advice = choices.map(({ value, meaning }) => ` With the “Encoding” ${value}, it reads ${meaning}.`).join("");
+            throw new InputError(inEncodingWords(inFieldWords(explainProblem(problem))) + (advice && `.${advice}`));
         });
         document.dispatchEvent(new CustomEvent("energy-data-changed", { detail: {} }));
         return show(await response.json());

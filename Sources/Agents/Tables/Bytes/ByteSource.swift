@@ -19,8 +19,9 @@ package struct ByteSource: ChunkSource, Sendable {
     static let chunkBytes = 1 << 18
 
     private let storage: Storage
+    private var start = 0
     /// The length when the source was made. Bytes that are appended to a file later are not read.
-    package let count: Int
+    package private(set) var count: Int
 
     /// Reads from memory.
     package init(_ bytes: [UInt8]) { (storage, count) = (.memory(bytes), bytes.count) }
@@ -45,19 +46,25 @@ package struct ByteSource: ChunkSource, Sendable {
         self = copy.source
     }
 
+    func dropFirst(_ length: Int) -> Self {
+        var rest = self
+        (rest.start, rest.count) = (start + length, count - length)
+        return rest
+    }
+
     /// Returns `length` bytes from an offset, or fewer at the end.
     package func read(at offset: Int, length: Int) throws(FileProblem) -> [UInt8] {
         let length = min(length, count - offset)
         guard offset >= 0, length > 0 else { return [] }
         switch storage {
-        case .memory(let bytes): return Array(bytes[offset..<offset + length])
+        case .memory(let bytes): return Array(bytes[(start + offset)...].prefix(length))
         case .file(let file):
             var bytes = [UInt8](repeating: 0, count: length)
             var done = 0
             while done < length {
                 let more = try OpenFile.retrying("read the file") {
                     bytes[done...].withUnsafeMutableBytes {
-                        pread(file.descriptor, $0.baseAddress, $0.count, offset + done)
+                        pread(file.descriptor, $0.baseAddress, $0.count, start + offset + done)
                     }
                 }
                 guard more > 0 else { throw FileProblem("the file became shorter while it was read") }

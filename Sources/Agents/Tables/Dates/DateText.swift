@@ -16,9 +16,10 @@ package struct DateText: Sendable {
         var year: Int
         /// The month and the day, or in a date of open order the first and the second number.
         var numbers: SIMD2<Int>
-        var isOrderOpen = false
+        /// Whether the date is written in a form that has the day first in some locales, and the month in others.
+        package var isOrderOpen = false
         /// Dates with points have the day first in every locale.
-        var hasPoints = false
+        package var hasPoints = false
 
         /// Days since 1970; nil if there is no such date in this order.
         package func number(_ order: Order) -> Int64? {

@@ -1,6 +1,6 @@
 import CSV
 
-/// A CSV file of any size, whose separator is found from its first rows.
+/// A CSV file of any size in UTF-8, whose separator is found from its first rows.
 package struct DelimitedText: RowSource {
     private let source: ByteSource
     private let delimiter: UInt8
@@ -9,8 +9,7 @@ package struct DelimitedText: RowSource {
     /// That one may yield to a separator that also divides the header.
     package init(_ source: ByteSource) throws(FileProblem) {
         self.source = source
-        var decoder = TextDecoder()
-        let head = decoder.decode(try source.read(at: 0, length: 1 << 15))
+        let head = try source.read(at: 0, length: 1 << 15)
         let splits = CSVRecords.separators.filter(head.contains).map { TrialSplit(head, at: $0) }
         let best = splits.max { $0.score < $1.score }.map { first in
             splits.filter { $0.overrules(first) }.max { $0.score < $1.score } ?? first
@@ -30,7 +29,6 @@ package struct DelimitedText: RowSource {
     /// Reads the records.
     package func scan(progress: ByteSource.Progress, _ body: (TableRow) throws -> Bool) throws {
         var records = CSVRecords(separator: delimiter)
-        var decoder = TextDecoder()
         var wantsMore = true
         func drain(keeping reserve: Int) throws {
             while wantsMore, records.bytesAhead > reserve, var record = records.next() {
@@ -47,7 +45,7 @@ package struct DelimitedText: RowSource {
             }
         }
         try source.scan(progress: progress) { chunk in
-            records.append(decoder.decode(chunk))
+            records.append(chunk)
             try drain(keeping: TableLimits.rowBytes)
             return wantsMore
         }

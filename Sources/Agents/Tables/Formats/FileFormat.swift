@@ -1,6 +1,4 @@
-import CSV
-
-/// The kind of a file, by its first bytes and never by its name.
+/// The kind of a file that ``TextEncoding`` has decoded, by its first bytes and never by its name.
 package enum FileFormat: Sendable {
     case text
     case json
@@ -13,22 +11,28 @@ package enum FileFormat: Sendable {
         if let known = Self.unreadable.first(where: { head.starts(with: $0.signature) }) {
             throw FileProblem(known.reason)
         }
-        if head.starts(with: [0x50, 0x4B, 0x03, 0x04]) {
+        if head.starts(with: Self.zipSignature) {
             self = .zip
             return
         }
-        var decoder = TextDecoder()
-        let text = decoder.decode(head).filter { $0 > 0x20 || $0 == 0 }
+        let text = head.filter { $0 > 0x20 || $0 == 0 }
         guard !text.isEmpty || source.count > head.count else { throw FileProblem("the file is empty") }
-        guard !text.contains(0) else { throw FileProblem("the file is not text, XML or an XLSX workbook") }
+        guard !text.contains(0) else {
+            throw FileProblem("the file is neither text nor an XLSX workbook, or is UTF-16 without a byte order mark")
+        }
         let isJSON = text.starts(with: "{".utf8) || text.starts(with: "[{".utf8)
         self = isJSON ? .json : text.starts(with: "<".utf8) ? .xml : .text
     }
 
     static func firstCharacter(of source: ByteSource) throws(FileProblem) -> UInt8? {
-        var decoder = TextDecoder()
-        return decoder.decode(try source.read(at: 0, length: 4_096)).first { $0 > 0x20 }
+        try source.read(at: 0, length: 4_096).first { $0 > 0x20 }
     }
+
+    static func isBinary(_ head: [UInt8]) -> Bool {
+        head.starts(with: zipSignature) || unreadable.contains { head.starts(with: $0.signature) }
+    }
+
+    private static let zipSignature: [UInt8] = [0x50, 0x4B, 0x03, 0x04]
 
     private static let unreadable: [(signature: [UInt8], reason: String)] = [
         ([0x1F, 0x8B], "the file is compressed: unpack it with gunzip first"),

@@ -1,4 +1,3 @@
-import CSV
 package import JSON
 
 /// The objects of a JSON file: one in each line, or the elements of the longest array in a single document.
@@ -23,8 +22,7 @@ package struct JSONDocuments: Sendable {
                 "a JSON document may have \(TableLimits.jsonDocumentBytes >> 20) MiB: write one object in each line instead"
             )
         }
-        var decoder = TextDecoder()
-        let text = decoder.decode(try source.read(at: 0, length: source.count))
+        let text = try source.read(at: 0, length: source.count)
         do {
             let document = try JSONValue(parsing: text)
             let longest = Self.longestArrayOfObjects(in: document)

@@ -1,6 +1,4 @@
-import CSV
-
-/// The lines of a text file of any size, as UTF-8.
+/// The lines of a text file of any size in UTF-8.
 package struct TextLines: Sendable {
     /// A line that is not blank.
     package struct Line: Sendable {
@@ -17,17 +15,15 @@ package struct TextLines: Sendable {
 
     /// Passes the lines to `body`, until it returns false. CR LF, LF and CR each end a line.
     package func scan(progress: ByteSource.Progress, _ body: (Line) throws -> Bool) throws {
-        var decoder = TextDecoder()
         var (pending, number, previous, wantsMore): ([UInt8], Int, UInt8, Bool) = ([], 0, 0, true)
         func emit(isTerminated: Bool) throws {
             number += 1
             defer { pending.removeAll(keepingCapacity: true) }
             guard pending.contains(where: { $0 > 0x20 }) else { return }
-            let bytes = pending.contains { $0 >= 0x80 } ? Array(TextDecoder.string(pending[...]).utf8) : pending
-            wantsMore = try body(Line(number: number, bytes: bytes, isTerminated: isTerminated))
+            wantsMore = try body(Line(number: number, bytes: pending, isTerminated: isTerminated))
         }
         try source.scan(progress: progress) { chunk in
-            for byte in decoder.decode(chunk) where wantsMore {
+            for byte in chunk where wantsMore {
                 defer { previous = byte }
                 if byte != 0x0A, byte != 0x0D {
                     pending.append(byte)

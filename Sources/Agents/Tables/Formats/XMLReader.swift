@@ -1,5 +1,4 @@
 import CExpat
-import CSV
 
 /// Parses XML in chunks with Expat. It refuses document types, so no entity is expanded and no other file is opened.
 package final class XMLReader {
@@ -40,7 +39,8 @@ package final class XMLReader {
     }
 
     private init() throws(FileProblem) {
-        guard let parser = XML_ParserCreate(nil) else { throw FileProblem("there is no memory for an XML parser") }
+        // The declaration may name an encoding from which the text has been converted.
+        guard let parser = XML_ParserCreate("UTF-8") else { throw FileProblem("there is no memory for an XML parser") }
         self.parser = parser
         XML_SetUserData(parser, Unmanaged.passUnretained(self).toOpaque())
         XML_SetStartElementHandler(parser) { reader, name, attributes in XMLReader.at(reader)?.start(name, attributes) }
@@ -48,19 +48,6 @@ package final class XMLReader {
         XML_SetCharacterDataHandler(parser) { reader, bytes, length in
             XMLReader.at(reader)?.text += UnsafeRawBufferPointer(start: bytes, count: Int(length))
         }
-        XML_SetUnknownEncodingHandler(
-            parser,
-            { _, name, encoding in
-                guard let name, let encoding, ["windows-1252", "cp1252"].contains(String(cString: name).lowercased())
-                else { return 0 }
-                withUnsafeMutableBytes(of: &encoding.pointee.map) { map in
-                    for byte in UInt8.min...UInt8.max {
-                        let scalar = TextDecoder.string([byte]).unicodeScalars.first?.value ?? 0
-                        map.storeBytes(of: scalar, toByteOffset: 4 * Int(byte), as: UInt32.self)
-                    }
-                }
-                return 1
-            }, nil)
         XML_SetStartDoctypeDeclHandler(parser) { reader, _, _, _, _ in
             XMLReader.at(reader)?.stop("has a DOCTYPE, whose entities could expand without limit: remove it")
         }

@@ -132,8 +132,11 @@ struct UpCommand: AsyncParsableCommand, ServiceCommand {
         let zone = try UpZone(in: directory, isNew: isNew, given: given, host: UpZone.ofHost(environment: environment))
         if let name = zone.name { environment[setting.definition.variable] = name }
         guard try settings.value(UpSettings.apps).contains(application.name) else { return nil }
-        return
-            "  zone      \(zone.name ?? "UTC"), for the days and prices of \(application.name); --time-zone changes it"
+        guard let name = zone.name else {
+            return
+                "  zone      none from this host; --time-zone or the page of \(application.name) sets that of its days and prices"
+        }
+        return "  zone      \(name), for the days and prices of \(application.name); --time-zone changes it"
     }
 
     private func announce(_ plan: UpPlan, _ directory: UpDirectory, isFirst: Bool, makesToken: Bool) {

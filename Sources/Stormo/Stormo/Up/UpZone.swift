@@ -5,10 +5,9 @@ import Settings
 
 /// The applications' time zone in a directory of `stormo up`.
 ///
-/// A new directory takes the host's zone, and keeps it in a file that is empty if there is none. A directory of release 0.7.0 or earlier
-/// has no such file, and stays in UTC unless each start gives a zone.
+/// A new directory takes the host's zone, and a file keeps it until another is given.
 struct UpZone {
-    /// Nil if there is none, so that UTC applies.
+    /// Nil if there is none.
     let name: String?
 
     /// - Parameters:
@@ -16,12 +15,8 @@ struct UpZone {
     ///   - host: see `ofHost`.
     init(in directory: UpDirectory, isNew: Bool, given: String?, host: String?) throws(FileError) {
         let path = directory.zonePath
-        guard isNew || Files.exists(path) else {
-            name = given
-            return
-        }
-        let kept =
-            isNew ? host ?? "" : Text.trimmed(String(decoding: try Files.read(path, bytesMax: 1_024), as: UTF8.self))
+        let stored = Files.exists(path) ? try Files.read(path, bytesMax: 1_024) : []
+        let kept = isNew ? host ?? "" : Text.trimmed(String(decoding: stored, as: UTF8.self))
         name = given ?? (kept.isEmpty ? nil : kept)
         // The children refuse a misspelt zone, which must not outlast this start.
         let keeps = given.flatMap { Self.exists($0) ? $0 : nil } ?? kept

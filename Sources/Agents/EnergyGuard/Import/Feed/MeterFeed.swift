@@ -23,7 +23,9 @@ struct MeterFeed: Sendable {
     /// Returns nil unless the line shows that the input is a feed that can be read line by line.
     init?(recognizing line: [UInt8], options: MeterFileOptions, nowMs: Int64) throws(MeterFileRefusal) {
         let isUsage = options.column(.usage) != nil
-        guard !isUsage || options.everyMs != nil, options.column(.meanPower) == nil, options[.netPhases] == nil else {
+        guard !isUsage || options.everyMs != nil, options.column(.meanPower) == nil, options[.netPhases] == nil,
+            options.encoding.name == nil
+        else {
             return nil
         }
         guard isUsage || options.everyMs == nil && options.stamps == nil else { return nil }
@@ -34,12 +36,21 @@ struct MeterFeed: Sendable {
         if let members, namesValues || members["sensore1_kwh"] ?? members["sensore2_kw"] != nil,
             options.selections.isEmpty
         {
-            decoder = .columns(try NamedColumns(options))
+            let columns = try NamedColumns(options)
+            try Self.checkIsClear(time: columns.time.compactMap { members[$0] }.joined(separator: " "), options)
+            decoder = .columns(columns)
             conversion.form = isUsage ? .usage : options.excludes(.energy) ? .instantPower : .register
-            conversion.intervals = options.everyMs.map {
-                IntervalCutter.Rule(length: .fixed($0), stamps: options.stamps ?? .start)
+            if let everyMs = options.everyMs {
+                guard let stamps = options.stamps else {
+                    throw MeterFileRefusal(
+                        "a feed does not show whether a time is the start or the end of its interval",
+                        MeterFileOptions.Stamps.allCases.map { .init(.stamps, $0.rawValue) })
+                }
+                conversion.intervals = IntervalCutter.Rule(length: .fixed(everyMs), stamps: stamps)
             }
-            conversion.exports = options.column(.export) != nil
+            (conversion.hasExportColumn, conversion.isSigned) = (
+                options.column(.export) != nil, conversion.form == .instantPower
+            )
             meanPower = options.column(.power) == nil && members["sensore2_kw"] == nil && !isUsage ? MeanPower() : nil
         } else if !options.namesColumns, options[.floorColumn] == nil, MeterCapture.recognizes(line) {
             guard options.floor != nil else { throw .withoutFloor }
@@ -112,7 +123,7 @@ struct MeterFeed: Sendable {
         }
         waiting = []
         for problem in output.problems { findings.skip(line: problem.line, problem.reason) }
-        if output.gaps > 0 { findings.warnings.append(conversion.warning(gaps: output.gaps)) }
+        findings.warnings += conversion.warnings(about: output.gaps)
         return (meanPower?.filled(output.readings) ?? output.readings, past)
     }
 
@@ -129,6 +140,18 @@ struct MeterFeed: Sendable {
                     "\(decoded.device.cited) is another meter than \((device ?? "").cited): choose one with --select")
             }
         }
+    }
+
+    /// Refuses a feed whose first time leaves its zone, or the order of day and month, open.
+    private static func checkIsClear(time text: String, _ options: MeterFileOptions) throws(MeterFileRefusal) {
+        guard let stamp = DateText(text)?.start, let day = stamp.day else { return }
+        if stamp.offsetSeconds == nil { try options.requireZone() }
+        guard options.isMonthFirst == nil, day.isOrderOpen, !day.hasPoints, day.number(.monthFirst) != nil else {
+            return
+        }
+        throw MeterFileRefusal(
+            "a feed does not show whether \(text.cited) has the day or the month first",
+            [.init(.dayFirst, "true"), .init(.monthFirst, "true")])
     }
 
     /// The values of a JSON object by their paths in small letters.

@@ -16,10 +16,10 @@ struct NamedColumns: Sendable {
         var divisor: Double
         var isRequired: Bool
 
-        /// The unit is the one after a colon, or else the one in the name.
-        init(_ text: String, isRequired: Bool = true) {
+        /// The unit is the one after a colon, else `unit`, else the one in the name.
+        init(_ text: String, unit: MeterUnit? = nil, isRequired: Bool = true) {
             choice = ColumnChoice(text.lowercased())
-            divisor = (choice.unit ?? ChannelMeaning([text]).unit)?.divisor ?? 1
+            divisor = (choice.unit ?? unit ?? ChannelMeaning([text]).unit)?.divisor ?? 1
             self.isRequired = isRequired
         }
     }
@@ -57,7 +57,13 @@ struct NamedColumns: Sendable {
             guard ColumnChoice(text).unit?.quantity ?? quantity == quantity else {
                 throw .usage("--\(name.rawValue) has a unit of another quantity: \(text.cited)")
             }
-            return Column(text, isRequired: quantity?.isLoad == true && name != .export)
+            let unit = options.unit?.quantity == quantity ? options.unit : nil
+            if let quantity, quantity.isLoad, ColumnChoice(text).unit ?? unit ?? ChannelMeaning([text]).unit == nil {
+                throw MeterFileRefusal(
+                    "a feed does not show the unit of \(text.cited)",
+                    quantity.units.map { .init(name, "\(text):\($0.symbol)") })
+            }
+            return Column(text, unit: unit, isRequired: quantity?.isLoad == true && name != .export)
         }
         (floor, zone, isUsage) = (options.floor, options.zone, options.column(.usage) != nil)
         floorColumn = options[.floorColumn].map { Column($0) } ?? floorColumn
@@ -84,7 +90,7 @@ struct NamedColumns: Sendable {
         let phases = [currents, voltages].map { (2...Reading.phasesMax).contains($0.count) ? $0 : [] }
         return Reading(
             piano: piano, kwh: kwh, exportedKwh: Self.sum(try Self.numbers(export, field)), kw: Self.sum(powers),
-            amp: Self.sum(currents),
+            amp: currents.max(),
             volt: phases[1].isEmpty ? voltages.first : nil,
             phases: (0..<max(phases[0].count, phases[1].count)).map {
                 Reading.Phase(amp: phases[0].dropFirst($0).first, volt: phases[1].dropFirst($0).first)

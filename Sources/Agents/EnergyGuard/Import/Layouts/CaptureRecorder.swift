@@ -68,7 +68,7 @@ struct CaptureRecorder {
         guard recorder.untimed.values.allSatisfy({ $0 == 1 }) else { return nil }
         recorder.recording.findings.understood.append(
             "The file has messages of \(recorder.formats.sorted().joined(separator: " and ")).")
-        if capture.hasLocalTimes { recorder.recording.findings.askForZone(unlessGivenIn: options) }
+        if capture.hasLocalTimes { try options.requireZone() }
         if !recorder.untimed.isEmpty {
             recorder.recording.findings.warnings.append("The messages have no time, and count as one reading now.")
         }

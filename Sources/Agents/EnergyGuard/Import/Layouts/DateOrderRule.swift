@@ -36,7 +36,7 @@ struct DateOrderRule {
         case .consecutive(let order, let example):
             // One value a day in one order is one value a month in the other.
             guard hasSlots || column.dates.hasTimeOfDay || stamp.clock != nil else {
-                return try decide(example, given, &findings)
+                return try decide(example, given)
             }
             if let given, given != order {
                 findings.warnings.append(
@@ -47,28 +47,22 @@ struct DateOrderRule {
             findings.understood.append(
                 "\(example.text.cited) is \(Self.date(example, order)), because then the days are consecutive.")
             return order
-        case .open(let example): return try decide(example, given, &findings)
+        case .open(let example): return try decide(example, given)
         }
     }
 
-    private func decide(_ example: DateEvidence.Example, _ given: DateText.Order?, _ findings: inout Findings)
-        throws(MeterFileRefusal) -> DateText.Order
+    private func decide(_ example: DateEvidence.Example, _ given: DateText.Order?) throws(MeterFileRefusal)
+        -> DateText.Order
     {
         if let given { return given }
         // No locale with decimal commas writes the month first.
         if table.columns.contains(where: { $0.evidence.proven == .comma }) { return .dayFirst }
-        guard options.namesColumns else {
-            throw MeterFileRefusal(
-                "line \(example.line): nothing shows whether \(example.text.cited) has the day or the month first",
-                [
-                    .init(.dayFirst, "true", Self.date(example, .dayFirst)),
-                    .init(.monthFirst, "true", Self.date(example, .monthFirst)),
-                ])
-        }
-        findings.warnings.append(
-            "\(example.text.cited) is taken as \(Self.date(example, .dayFirst)); give --month-first if the month is first."
-        )
-        return .dayFirst
+        throw MeterFileRefusal(
+            "line \(example.line): nothing shows whether \(example.text.cited) has the day or the month first",
+            [
+                .init(.dayFirst, "true", Self.date(example, .dayFirst)),
+                .init(.monthFirst, "true", Self.date(example, .monthFirst)),
+            ])
     }
 
     private static func first(_ order: DateText.Order) -> String { order == .dayFirst ? "day" : "month" }

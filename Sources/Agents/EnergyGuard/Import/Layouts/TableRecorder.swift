@@ -90,7 +90,7 @@ struct TableRecorder {
             return parts.count == 2
                 ? table.column(named: parts[0]).map { ($0.index, parts[1]) } ?? (nil, condition) : (nil, condition)
         }
-        if !layout.remarks.isEmpty, !options.namesColumns {
+        if !layout.remarks.isEmpty {
             findings.warnings.append(
                 "\(layout.remarks.map(\.name).cited) is taken as remarks, so all rows count. --select chooses some.")
         }
@@ -190,8 +190,7 @@ struct TableRecorder {
         }
         for (index, channel) in groups[group].channels.enumerated() {
             guard let value = values[index] else {
-                let first = recording.channels[channel].blanks ?? (0, line, row[layout.values[index].column.index])
-                recording.channels[channel].blanks = (first.count + 1, first.line, first.text)
+                recording.channels[channel].addBlank(row[layout.values[index].column.index], line: line)
                 continue
             }
             try recording.append(value, channel: channel, floor: floor, ms: ms, lengthMs: lengthMs, line: line)
@@ -256,10 +255,9 @@ struct TableRecorder {
         return placement?.ms
     }
 
-    private mutating func rejectSkippedTime(line: Int, hasValues: Bool, isBeyondDay: Bool = false) throws {
+    private func rejectSkippedTime(line: Int, hasValues: Bool, isBeyondDay: Bool = false) throws {
         guard hasValues else { return }
         let reason = "it has a value at a time that its day does not have in \(times.zone.name)"
-        guard !options.namesColumns else { return recording.findings.skip(line: line, reason) }
         guard !isBeyondDay else {
             throw MeterFileRefusal(
                 "line \(line): \(reason), so clocks go back there in the file's zone: give --time-zone")
@@ -327,9 +325,7 @@ struct TableRecorder {
         if !conditions.isEmpty, selected == 0 {
             throw MeterFileRefusal("no row has \(options.selections.cited), which --select asks for")
         }
-        if let first = recording.findings.firstSkipped, 2 * recording.findings.skipped > table.rowCount,
-            !options.namesColumns
-        {
+        if let first = recording.findings.firstSkipped, 2 * recording.findings.skipped > table.rowCount {
             throw MeterFileRefusal(
                 "\(recording.findings.skipped) of \(table.rowCount) rows cannot be read, such as \(first)")
         }

@@ -1,4 +1,5 @@
 import ApplicationKit
+import CSV
 import EnergyGuardRules
 import Tables
 import Wire
@@ -22,6 +23,7 @@ struct TimeLayout {
 
     /// `own` are the columns that belong together, where tables stand side by side.
     init(_ table: Table, own: [TableColumn]? = nil, options: MeterFileOptions, findings: inout Findings) throws {
+        try Self.checkRowsHaveDates(in: table)
         let found = StampColumns.all(in: own ?? table.columns, isNamed: false)
         let named = try options[.time].map { StampColumns.all(in: try table.columns(of: .time, $0), isNamed: true) }
         let candidates = Self.finest(named ?? found)
@@ -29,8 +31,12 @@ struct TimeLayout {
             let first = candidates.first(where: { $0.role == .start }) ?? candidates.first(where: Self.isAbsolute)
                 ?? candidates.first
         else {
+            let numbered = table.columns.filter {
+                $0.values.first.flatMap(Double.init).flatMap(RowTime.init(number:)) != nil
+            }
             throw MeterFileRefusal(
-                "no column holds dates; the columns are \(table.columns.map(\.name).cited): name the time with --time")
+                "no column holds dates; the columns are \(table.columns.map(\.name).cited)",
+                numbered.map { .init(.time, table.uniqueName(of: $0)) })
         }
         (start, zone) = (first, options.zone)
         indices = Set((found + (named ?? [])).flatMap(\.columns).map(\.index))
@@ -48,7 +54,7 @@ struct TimeLayout {
         let stated = isDaily ? nil : Self.statedZone(of: start, in: table, given: zone)
         zone = stated ?? zone
         isZoneInFile = stated != nil || Self.isAbsolute(start)
-        if !isZoneInFile, !isDaily { findings.askForZone(unlessGivenIn: options) }
+        if !isZoneInFile, !isDaily { try options.requireZone() }
         let clock =
             Self.isAbsolute(start) && stated == nil
             ? "with their own offset from UTC" : "in \(zone.name)\(stated == nil ? "" : ", as the file says")"
@@ -88,6 +94,18 @@ struct TimeLayout {
         if lengthMs <= 0 { lengthMs += CivilTime.dayMs }
         if lengthMs % 60_000 >= 59_000 { return lengthMs + 60_000 - lengthMs % 60_000 }
         return lengthMs % 300_000 == 240_000 ? lengthMs + 60_000 : lengthMs
+    }
+
+    /// Refuses a table that has each date alone in a row. Nothing shows to which day the 00:00 beside such a row belongs.
+    private static func checkRowsHaveDates(in table: Table) throws(MeterFileRefusal) {
+        func stamps(_ row: TableRow) -> [DateText.Stamp] { row.record.fields.compactMap { DateText($0)?.start } }
+        for (row, next) in zip(table.sample, table.sample.dropFirst())
+        where row.record.fields.count(where: { !$0.isEmpty }) == 1 && stamps(row).first?.day != nil {
+            guard stamps(next).first != nil, stamps(next).allSatisfy({ $0.day == nil }) else { continue }
+            throw MeterFileRefusal(
+                "line \(row.record.line) has only a date, and the rows below it only a time of day; "
+                    + "that layout is not read, so write the date into each row")
+        }
     }
 
     /// Leaves out times of bookkeeping, and those that change far less often than others, such as a billing period.

@@ -29,6 +29,15 @@ struct Candidate {
         }
     }
 
+    /// Whether the values look like a register only because they rise, as those of a month that gets colder do.
+    ///
+    /// No load rises from interval to interval by so little as a register does, through all hours of a day, or through 48 parts of one.
+    var mayBeRisingUsage: Bool {
+        energyForm == .register && !meaning.isFormDefined && [nil, .usage].contains(meaning.form)
+            && traits.relativeChange >= 0.005
+            && (traits.isDaily || traits.count < 48 && traits.coveredMs(as: .register) < 23 * 3_600_000)
+    }
+
     /// Whether the values amount to any energy: they are not all zero, nor a register that stands still.
     var hasEnergy: Bool {
         traits.positives + traits.negatives > 0
@@ -70,7 +79,12 @@ extension [Candidate] {
         let flags: [ChannelMeaning.Form: MeterFileOptions.Name] = [
             .usage: .usage, .meanPower: .meanPower, .instantPower: .power,
         ]
-        return .init(flags[form] ?? .energy, flagValue ?? "", total: .read)
+        return .init(flags[form] ?? .energy, flagValue ?? "")
+    }
+
+    /// The choices that name these columns with a flag, one for each unit; none where they are not columns.
+    func choices(_ flag: MeterFileOptions.Name, in units: [MeterUnit]) -> [MeterFileRefusal.Choice] {
+        flagValue.map { columns in units.map { .init(flag, "\(columns):\($0.symbol)") } } ?? []
     }
 
     /// The value of a flag that names these columns; nil where they are not columns.

@@ -73,11 +73,7 @@ struct ChannelRoles {
             candidates.isEmpty
                 ? "the file has no values"
                 : "the file has no consumption of electricity, only \(candidates.map(\.channel.name).cited)",
-            others.map {
-                .init(
-                    $0.consumptionFlag,
-                    $0.channel.column ?? "", "to count it all the same")
-            })
+            others.map { .init($0.consumptionFlag, $0.channel.column ?? "", "to count it all the same") })
     }
 
     private func isOfMainMeter(_ candidate: Candidate) -> Bool {
@@ -142,7 +138,8 @@ struct ChannelRoles {
             exportedEnergy = try export(
                 among: exported.filter {
                     $0.meaning.quantity != .power
-                        && (isUsage == nil || $0.traits.shape == .unclear || ($0.energyForm == .usage) == isUsage)
+                        && (isUsage == nil || $0.traits.shape == .unclear || ($0.energyForm == .usage) == isUsage
+                            || $0.mayBeRisingUsage)
                 })
         }
         guard !power.isEmpty || energy.isEmpty else { return }
@@ -158,8 +155,7 @@ struct ChannelRoles {
         where !some.isEmpty {
             if let chosen = try? ChannelSelection(options: options).choose(some, hasStamps: hasStamps) { return chosen }
         }
-        // Calls that name their columns worked without an export before, and get a warning.
-        guard pool.contains(where: \.hasEnergy), !options.namesColumns else { return [] }
+        guard pool.contains(where: \.hasEnergy) else { return [] }
         let columns = Set(pool.compactMap(\.channel.column)).sorted()
         throw MeterFileRefusal(
             "the file has several series that could be the export, \(pool.map(\.channel.name).cited)",

@@ -22,7 +22,13 @@ struct ChannelSelection {
         prefer { $0.meaning.quantity != nil }
         if pool.first?.meaning.quantity != .power {
             // Of a register and its differences, the one whose times are certain.
-            prefer { $0.energyForm == (hasStamps ? .usage : .register) }
+            let form: ChannelMeaning.Form = hasStamps ? .usage : .register
+            // The register of an unused tariff stands still, and shows no form.
+            let idle =
+                pool.contains { $0.energyForm == form && $0.meaning.isPart }
+                ? pool.filter { $0.meaning.isPart && $0.energyForm == nil && $0.traits.relativeChange == 0 }.map(
+                    \.index) : []
+            prefer { $0.energyForm == form || idle.contains($0.index) }
             prefer { $0.energyForm != .dailyCounter }
         }
         if pool.count <= 1 || Self.areParts(pool) || Self.followEachOther(pool) {

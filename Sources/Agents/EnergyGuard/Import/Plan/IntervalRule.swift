@@ -19,17 +19,17 @@ struct IntervalRule {
         }
         guard main[0].meaning.form != .instantPower, traits.isRegular, let stepMs = traits.stepMs else { return false }
         if recording.stamps != nil || main[0].meaning.form == .meanPower { return true }
-        // A load profile fills whole days or hours. Under `--power`, release 0.1.0 took samples, and short steps still are.
+        // A load profile fills whole days or hours. Under `--power`, short steps are samples.
         return stepMs >= (main[0].channel.flag == nil ? 60_000 : 900_000) && stampsByPattern(stepMs: stepMs) != nil
     }
 
-    /// Asks about samples that lie on a grid of minutes, as the means of a load profile do.
-    func askWhetherSamplesAreMeans(_ findings: inout Findings) {
+    /// Refuses samples that lie on a grid of minutes, as the means of a load profile do.
+    func checkSamplesAreNoMeans() throws(MeterFileRefusal) {
         guard main[0].channel.flag == nil, main[0].isLoadProfile, !recording.holdsSamples, let stepMs = traits.stepMs,
             main.flagValue != nil
         else { return }
-        findings.ask(
-            "Nothing shows whether \(main.names) holds samples or the means of intervals. They are taken as samples.",
+        throw MeterFileRefusal(
+            "nothing shows whether \(main.names) holds samples or the means of intervals",
             [.init(.power, main.flagValue ?? "", "samples")] + stampsChoices(stepMs: stepMs))
     }
 
@@ -56,16 +56,12 @@ struct IntervalRule {
                 stamps: options.stamps ?? recording.stamps ?? (traits.stampsLastMoments ? .end : .start))
         }
         let (stated, pattern) = (options.stamps ?? recording.stamps, stampsByPattern(stepMs: stepMs))
-        let (stamps, length) = (stated ?? pattern?.stamps ?? .start, Quantity.durationText(UInt64(stepMs)))
-        if stated == nil, pattern?.isProven != true {
-            let doubt = "whether a time is the start or the end of its \(length)"
-            guard pattern != nil || stepMs < 900_000 || main[0].channel.flag != nil else {
-                throw MeterFileRefusal("nothing shows \(doubt)", stampsChoices(stepMs: stepMs))
-            }
-            findings.ask(
-                "Nothing shows \(doubt). It is taken as the \(stamps.rawValue).", stampsChoices(stepMs: stepMs))
+        let length = Quantity.durationText(UInt64(stepMs))
+        guard let stamps = stated ?? (pattern?.isProven == true ? pattern?.stamps : nil) else {
+            throw MeterFileRefusal(
+                "nothing shows whether a time is the start or the end of its \(length)", stampsChoices(stepMs: stepMs))
         }
-        let why = stated == nil && pattern?.isProven == true ? ", as the first and last rows show" : ""
+        let why = stated == nil ? ", as the first and last rows show" : ""
         findings.understood.append(
             "Intervals last \(length), and a row's time is the \(stamps.rawValue) of its interval\(why).")
         return IntervalCutter.Rule(length: options.everyMs == nil ? .usually(stepMs) : .fixed(stepMs), stamps: stamps)
@@ -120,7 +116,7 @@ struct IntervalRule {
     }
 
     /// Start times of whole days begin at midnight, and end times finish there. That proves them. One midnight, or whole hours, may be
-    /// chance, and only give the guess that scripts rely on.
+    /// chance, and only show that the rows are intervals.
     private func stampsByPattern(stepMs: Int64) -> (stamps: MeterFileOptions.Stamps, isProven: Bool)? {
         guard let span else { return nil }
         if traits.stampsLastMoments { return (.end, true) }

@@ -24,6 +24,8 @@ struct MeterPlan: Sendable {
     private(set) var sameTime: MeterFileOptions.SameTime?
     /// Whether a reading without its register is a fault of the file.
     private(set) var expectsRegister = false
+    /// Nil unless the rows are intervals.
+    private(set) var blanks: BlankRule?
 
     init(_ recording: Recording, options: MeterFileOptions, findings: inout Findings, progress: ByteSource.Progress)
         throws
@@ -39,17 +41,6 @@ struct MeterPlan: Sendable {
         if candidates.isEmpty, let first = findings.firstSkipped {
             throw MeterFileRefusal("no row can be read, such as \(first)")
         }
-        do throws(MeterFileRefusal) {
-            self = try Self(candidates, of: recording, options: options, findings: &findings)
-        } catch {
-            guard options.unit == nil, !error.choices.isEmpty else { throw error }
-            throw MeterFileRefusal(error.reason, error.choices.flatMap { UnitRule.withUnits($0, among: candidates) })
-        }
-    }
-
-    private init(
-        _ candidates: [Candidate], of recording: Recording, options: MeterFileOptions, findings: inout Findings
-    ) throws(MeterFileRefusal) {
         let hasStamps =
             recording.stamps ?? options.stamps != nil || candidates.contains { !$0.traits.lengthsMs.isEmpty }
         let roles = try ChannelRoles(candidates, hasStamps: hasStamps, options: options)
@@ -62,11 +53,10 @@ struct MeterPlan: Sendable {
         let form =
             roles.energy.isEmpty
             ? (roles.power.isEmpty ? nil : rule.powerIsMean ? .meanPower : .instantPower)
-            : try Self.energyForm(of: roles.energy)
+            : try EnergyFormRule(roles: roles, options: options).form(&findings)
         let hasIntervals = form == .usage || form == .meanPower
         sameTime = try sameTimes.decide(ofIntervals: hasIntervals, &findings) ?? (hasIntervals ? .skip : nil)
-        review.askAboutOtherColumns(than: form, &findings)
-        findings.askForOneRole(in: options)
+        try review.checkOtherColumns(than: form)
         let units = try UnitRule(roles: roles, form: form, options: options).defaults(findings: &findings)
         conversion = ReadingBuilder.Conversion(form: form, nominalVoltage: options.nominalVoltage, zone: options.zone)
         (conversion.isExportOnly, conversion.netsPhases) = (roles.isExportOnly, options[.netPhases] != nil)
@@ -77,16 +67,17 @@ struct MeterPlan: Sendable {
         } else if form == .instantPower, !roles.main.allSatisfy(\.traits.isRegular) {
             conversion.samples = .unknown
         }
-        if form == .instantPower { rule.askWhetherSamplesAreMeans(&findings) }
+        if form == .instantPower { try rule.checkSamplesAreNoMeans() }
         findings.understood.append(Self.sentence(roles, form: form, unit: units.energy ?? units.power))
         if hasIntervals {
             try Self.checkLengthsAgree(roles.main + roles.exportedEnergy + roles.exportedPower)
             conversion.intervals = try rule.intervals(findings: &findings)
-            conversion.isSigned = !roles.isExportOnly && roles.main.contains { $0.traits.isSigned }
         } else if options.everyMs != nil || options.stamps != nil {
             throw MeterFileRefusal.usage(
                 "--every and --stamps describe intervals, but \(roles.main.names) is a register")
         }
+        conversion.isSigned =
+            (hasIntervals || form == .instantPower) && !roles.isExportOnly && roles.main.contains { $0.traits.isSigned }
         if let first = roles.main.first, !roles.isExportOnly, first.channel.flag == nil, first.traits.positives == 0,
             first.traits.isSigned
         {
@@ -94,9 +85,9 @@ struct MeterPlan: Sendable {
                 "all values of \(first.name) are negative, so they may be either consumption or export",
                 first.channel.column.map { [.init(.export, $0, "")] } ?? [])
         }
-        conversion.exports =
-            !(roles.energy.isEmpty ? roles.exportedPower : roles.exportedEnergy).isEmpty || conversion.isSigned
-            || roles.isExportOnly
+        let exported = roles.energy.isEmpty ? roles.exportedPower : roles.exportedEnergy
+        conversion.hasExportColumn = !exported.isEmpty || roles.isExportOnly
+        if hasIntervals { blanks = BlankRule(drawn: roles.main, exported: exported, zone: options.zone) }
         roundsTimesUp =
             roles.main.first?.traits.stampsLastMoments == true && (conversion.intervals != nil || form == .dailyCounter)
         expectsRegister =
@@ -138,44 +129,6 @@ struct MeterPlan: Sendable {
         }
     }
 
-    private static func energyForm(of parts: [Candidate]) throws(MeterFileRefusal) -> ChannelMeaning.Form {
-        let column = parts.flagValue ?? ""
-        let (asRegister, asUsage) = (
-            MeterFileRefusal.Choice(.energy, column, "a register"),
-            MeterFileRefusal.Choice(.usage, column, "energy per interval")
-        )
-        // A part that never moves, such as an unused tariff, shows nothing.
-        let moving = parts.filter { $0.traits.relativeChange > 0 }
-        let forms = Set((moving.isEmpty ? parts : moving).compactMap(\.energyForm))
-        switch parts[0].channel.flag?.name {
-        case .usage:
-            guard
-                !moving.contains(where: {
-                    $0.traits.shape == .rising || $0.traits.shape == .risingDaily && $0.meaning.form == .dailyCounter
-                })
-            else {
-                throw MeterFileRefusal(
-                    "\(parts.names) only rises, so it is not the energy of each interval as --usage says", [asRegister])
-            }
-            return .usage
-        case .energy:
-            guard
-                forms != [.usage]
-                    || !moving.contains(where: { $0.traits.shape == .varying && $0.traits.relativeChange < 1.5 })
-            else {
-                throw MeterFileRefusal(
-                    "\(parts.names) goes up and down, so it is not a register as --energy says", [asUsage])
-            }
-            return forms == [.dailyCounter] ? .dailyCounter : .register
-        default:
-            if forms.count == 1, let form = forms.first { return form }
-            if forms == [.register, .dailyCounter] { return .dailyCounter }
-            throw MeterFileRefusal(
-                "\(parts.names) may be a register, or the energy of each interval",
-                column.isEmpty ? [] : [asRegister, asUsage])
-        }
-    }
-
     private static func checkLengthsAgree(_ parts: [Candidate]) throws(MeterFileRefusal) {
         let lengths = parts.map(\.traits.lengthsMs)
         guard
@@ -211,14 +164,11 @@ struct MeterPlan: Sendable {
         for (parts, target, quantity) in [
             (roles.current, Input.Target.current, MeterUnit.Quantity.current), (roles.voltage, .voltage, .voltage),
         ] {
-            let isSum = parts.count > 1 && parts[0].channel.flag != nil
-            guard !isSum || parts.count <= Reading.phasesMax || target == .current else {
-                throw .usage("--voltage names one column, or one for each of three phases")
+            let areNamed = parts.count > 1 && parts[0].channel.flag != nil
+            guard !areNamed || parts.count <= Reading.phasesMax else {
+                throw .usage("--\(quantity.rawValue) names one column, or one for each of three phases")
             }
-            // Release 0.1.0 added the currents that a flag names.
-            if isSum, target == .current { add(parts, target, quantity.baseUnit) }
-            guard parts.count <= Reading.phasesMax || !isSum else { continue }
-            add(parts, target, quantity.baseUnit) { isSum ? $0 : parts.count == 1 ? nil : $1.meaning.phase }
+            add(parts, target, quantity.baseUnit) { areNamed ? $0 : parts.count == 1 ? nil : $1.meaning.phase }
         }
     }
 
@@ -259,7 +209,7 @@ struct MeterPlan: Sendable {
                 "The file has other meters too, such as \(other.channel.meter.cited); --select chooses one.")
         }
         for part in roles.main {
-            if let blanks = part.channel.blanks,
+            if let blanks = part.channel.blanks, self.blanks?.zeroTimes[.drawn] == nil,
                 !part.meaning.isPart || !blanks.text.isEmpty || part.meaning.phase != nil
             {
                 findings.warnings.append(

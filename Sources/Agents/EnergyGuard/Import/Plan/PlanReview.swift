@@ -2,7 +2,7 @@ import Tables
 
 /// Judges the chosen series by their result, against the other ways to read the file.
 ///
-/// Unless a flag has decided, a doubt is a question, or a refusal where the chosen reading is implausible.
+/// Unless a flag has decided, a doubt refuses the file.
 struct PlanReview {
     let roles: ChannelRoles
     let recording: Recording
@@ -37,8 +37,8 @@ struct PlanReview {
         }
     }
 
-    /// Asks if another column could be the consumption, and would change the total by over 3 %.
-    func askAboutOtherColumns(than form: ChannelMeaning.Form?, _ findings: inout Findings) {
+    /// Refuses the file if another column could be the consumption, and would change the total by over 3 %.
+    func checkOtherColumns(than form: ChannelMeaning.Form?) throws(MeterFileRefusal) {
         guard !isDecided, !roles.isExportOnly, let form, roles.main.flagValue != nil else { return }
         // Samples of power need not add up to the energy beside them, but a load profile does, unless it is net of export.
         let profiles =
@@ -51,8 +51,8 @@ struct PlanReview {
         let others = (arePartsOfMain ? [] : differing.map { [$0] }) + profiles.filter { !Self.repeats($0, roles.main) }
         let choices = others.compactMap(choice) + unnamedColumns.map(\.choice)
         guard !choices.isEmpty else { return }
-        findings.ask(
-            "The consumption is taken from \(roles.main.names), but may be in \(choices.map(\.value).cited).",
+        throw MeterFileRefusal(
+            "the consumption may be in \(roles.main.names), or in \(choices.map(\.value).cited)",
             [roles.main.choice(as: form)] + choices)
     }
 
@@ -101,28 +101,23 @@ struct PlanReview {
             !Words(first.channel.name).has(MeterVocabulary.mean)
         {
             let symbol = first.statedUnit?.symbol ?? "kW"
-            let doubt = MeterFileRefusal(
+            throw MeterFileRefusal(
                 "\(first.name) is in \(symbol), but one value for a day or more is usually energy in \(symbol)h",
-                [symbol + "h", symbol].map { .init(.unit, $0, total: .read) })
-            let texts = recording.titles + [Words(first.channel.name)]
-            let speaksOfEnergy = texts.contains { $0.has(MeterVocabulary.energy) || $0.has(MeterVocabulary.consumed) }
-            guard !speaksOfEnergy || Words(first.channel.name).has(MeterVocabulary.power) else { throw doubt }
-            findings.ask("\(doubt.reason). It is taken as mean power.", doubt.choices)
+                [symbol + "h", symbol].map { .init(.unit, $0) })
         }
         if roles.isExportOnly {
             findings.warnings.append("The file has only export, and adds no consumption.")
         } else if roles.main.allSatisfy(\.seemsGenerated) {
-            let text = "\(first.name) is zero in every night, like solar generation. It counts as consumption."
+            let doubt = "\(first.name) is zero in every night, like solar generation"
             if let columns = roles.main.flagValue {
-                findings.ask(text, [roles.main.choice(as: form), .init(.export, columns, "no consumption")])
-            } else {
-                findings.warnings.append(text)
+                throw MeterFileRefusal(doubt, [roles.main.choice(as: form), .init(.export, columns, "no consumption")])
             }
+            findings.warnings.append("\(doubt). It counts as consumption.")
         }
         // A load that grows through each day has the same shape as a daily counter.
         if form == .dailyCounter, !isDecided, roles.main.contains(where: { [nil, .usage].contains($0.meaning.form) }) {
-            findings.ask(
-                "\(roles.main.names) only rises within each day, and is taken as a daily counter.",
+            throw MeterFileRefusal(
+                "\(roles.main.names) only rises within each day, so it may be a daily counter or the energy of each interval",
                 [form, .usage].map { roles.main.choice(as: $0) })
         }
         let exports = roles.exportedEnergy.isEmpty ? roles.exportedPower : roles.exportedEnergy
@@ -172,7 +167,7 @@ struct PlanReview {
             return parts.choice(as: other.likelyForm)
         }
         return other.channel.labels.first { !main.labels.contains($0) }.map {
-            .init(.select, options.choice(selecting: $0).value, total: .read)
+            .init(.select, options.choice(selecting: $0).value)
         }
     }
 }

@@ -36,17 +36,14 @@ struct SameTimeRule {
         guard let candidate = conflicting(ofIntervals: ofIntervals).first(where: { !Self.hasFew($0) }) else {
             return nil
         }
-        let (count, choices) = (candidate.traits.conflicts.count, Self.choices(mayAdd: ofIntervals))
-        guard Self.isMostlySound(candidate) else {
-            throw MeterFileRefusal(
-                "\(Self.reason(candidate)), as most rows do, so they may be of several meters or lack a part of their time",
-                choices)
-        }
-        let date = EnergyTime.text(candidate.traits.conflicts.firstMs, zone: options.zone).prefix(10)
-        findings.ask(
-            "L\(Self.reason(candidate).dropFirst()). The file has \(count) such times, the first on \(date). They are left out as missing.",
-            choices)
-        return .skip
+        let (conflicts, date) = (
+            candidate.traits.conflicts, EnergyTime.text(candidate.traits.conflicts.firstMs, zone: options.zone)
+        )
+        let extent =
+            Self.isMostlySound(candidate)
+            ? "; the file has \(conflicts.count) such times, the first on \(date.prefix(10))"
+            : ", as most rows do, so they may be of several meters or lack a part of their time"
+        throw MeterFileRefusal(Self.reason(candidate) + extent, Self.choices(mayAdd: ofIntervals))
     }
 
     private func conflicting(ofIntervals: Bool) -> [Candidate] {
@@ -54,7 +51,6 @@ struct SameTimeRule {
             let count = candidate.traits.conflicts.count
             let isTolerated =
                 count < 2 || 10 * count <= candidate.traits.count || candidate.traits.risesWithinMinutes
-                || candidate.channel.flag != nil && recording.selectors.isEmpty
             return count > 0 && (ofIntervals || !isTolerated)
         }
     }
@@ -74,6 +70,6 @@ struct SameTimeRule {
     }
 
     private static func choices(mayAdd: Bool) -> [MeterFileRefusal.Choice] {
-        (mayAdd ? [MeterFileOptions.SameTime.add, .skip] : [.skip]).map { .init(.sameTime, $0.rawValue, total: .read) }
+        (mayAdd ? [MeterFileOptions.SameTime.add, .skip] : [.skip]).map { .init(.sameTime, $0.rawValue) }
     }
 }

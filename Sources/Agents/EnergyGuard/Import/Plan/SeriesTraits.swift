@@ -25,7 +25,6 @@ struct SeriesTraits {
     private(set) var positives = 0
     /// Whether negative values are measurements. A single whole one, such as -1 or -9999, is an error code.
     private(set) var isSigned = false
-    private(set) var isWhole = true
     /// The lengths that the file states for its intervals, up to a few.
     private(set) var lengthsMs: Set<Int64> = []
     /// Points that have the time of the one before and another value, and the lines and the time of the first pair.
@@ -145,7 +144,6 @@ struct SeriesTraits {
         count += 1
         sum += point.value
         span = min(point.ms, span?.lowerBound ?? point.ms)...max(point.ms, span?.upperBound ?? point.ms)
-        isWhole = isWhole && point.value == point.value.rounded()
         if Self.roundedUp(point.ms) != point.ms { lastMoments += 1 }
         if let lengthMs = point.lengthMs, lengthsMs.count < 8 { lengthsMs.insert(lengthMs) }
         if point.value > 0 { (positives, positiveSum) = (positives + 1, positiveSum + point.value) }

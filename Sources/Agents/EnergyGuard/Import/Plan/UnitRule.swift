@@ -1,10 +1,5 @@
-/// Decides the units of energy and power: from flags and headers, from other columns, and last from the size of the values.
+/// Decides the units of energy and power: from flags and headers, or from other columns.
 struct UnitRule {
-    /// Below this mean power a meter in kWh is plausible, and one in Wh, which would draw as many watts, is not.
-    private static let plausibleKw = 100.0
-    /// No low-voltage connection carries more on one phase.
-    private static let plausibleAmp = 4_000.0
-
     let roles: ChannelRoles
     let form: ChannelMeaning.Form?
     let options: MeterFileOptions
@@ -62,41 +57,42 @@ struct UnitRule {
         if energy == nil, !roles.energy.isEmpty {
             let referenceKw = power.map { powerRate / $0.divisor } ?? apparentKw
             energy = referenceKw.flatMap { Self.unit(of: .energy, making: energyRate, near: $0) }
-            if energy == nil { energy = try guess(.energy, rate: energyRate, &findings) }
+            if energy == nil { throw refusal(withoutUnitOf: .energy) }
         }
         guard !roles.power.isEmpty else { return (energy, nil) }
         guard let energy else {
-            if let power { return (nil, power) }
-            return (nil, try guess(.power, rate: powerRate, &findings))
+            guard let power else { throw refusal(withoutUnitOf: .power) }
+            return (nil, power)
         }
         let fitting = Self.unit(of: .power, making: powerRate, near: energyRate / energy.divisor)
         if let power, let fitting, fitting != power {
             let reason =
                 "\(roles.power.names) in \(power.symbol) and \(roles.energy.names) in \(energy.symbol) differ by a factor of 1,000 or more"
-            guard
-                roles.main.contains(where: { $0.channel.flag?.unit != nil }) || roles.power[0].channel.flag?.unit != nil
+            guard roles.energy[0].channel.flag?.unit ?? options.unit != nil, roles.power[0].channel.flag?.unit != nil
             else {
-                findings.warnings.append(
-                    reason + ". A unit after the column's name in --energy, as in NAME:Wh, corrects that.")
-                return (energy, power)
+                let other = Self.unit(of: .energy, making: energyRate, near: powerRate / power.divisor)
+                throw MeterFileRefusal(
+                    reason,
+                    roles.energy.choices(form == .usage ? .usage : .energy, in: other.map { [$0] } ?? [])
+                        + roles.power.choices(.power, in: [fitting]) + [.init(.power, "none")])
             }
-            throw MeterFileRefusal(reason + ": correct the unit after the colon")
+            findings.warnings.append(reason + ".")
         }
-        return (
-            energy, power ?? fitting ?? (roles.power[0].channel.flag == nil ? nil : MeterUnit.Quantity.power.baseUnit)
-        )
+        guard power ?? fitting == nil, roles.power[0].channel.flag != nil else { return (energy, power ?? fitting) }
+        // Zero is the same in every unit.
+        if !roles.power.contains(where: \.hasEnergy) { return (energy, .watt) }
+        throw MeterFileRefusal(
+            "the file does not state the unit of \(roles.power.names)",
+            roles.power.choices(.power, in: MeterUnit.Quantity.power.units))
     }
 
     /// Voltage times current, summed over the phases.
     private var apparentKw: Double? {
-        guard let volt = meanVolt, !roles.current.isEmpty else { return nil }
-        return volt
-            * roles.current.reduce(0) { $0 + $1.traits.meanRate(as: .meanPower) / ($1.statedUnit?.divisor ?? 1) }
-            / 1_000
-    }
-
-    private var meanVolt: Double? {
-        roles.voltage.first.map { $0.traits.meanRate(as: .meanPower) / ($0.statedUnit?.divisor ?? 1) }
+        func mean(_ part: Candidate) -> Double {
+            part.traits.meanRate(as: .meanPower) / (part.statedUnit?.divisor ?? 1)
+        }
+        guard let voltage = roles.voltage.first, !roles.current.isEmpty else { return nil }
+        return mean(voltage) * roles.current.map(mean).reduce(0, +) / 1_000
     }
 
     /// The unit in which a mean rate is within a factor of five of a known power.
@@ -104,77 +100,27 @@ struct UnitRule {
         kw > 0 ? quantity.units.first { (0.2...5).contains(rate / $0.divisor / kw) } : nil
     }
 
-    /// Splits a choice of columns into one for each unit, if the default of its flag could be 1,000 times too high.
-    static func withUnits(_ choice: MeterFileRefusal.Choice, among candidates: [Candidate]) -> [MeterFileRefusal.Choice]
-    {
-        let forms: [MeterFileOptions.Name: ChannelMeaning.Form] = [
-            .energy: .register, .usage: .usage, .power: .meanPower, .meanPower: .meanPower,
-        ]
-        let columns = ColumnChoice(choice.value)
-        guard columns.unit == nil, let flag = MeterFileOptions.Name(rawValue: choice.option), let form = forms[flag],
-            let parts = columns.terms({ name in candidates.filter { $0.channel.column == name } }),
-            parts.allSatisfy({ $0.meaning.unit == nil })
-        else { return [choice] }
-        let rate = parts.reduce(0) { $0 + $1.traits.meanRate(as: form) }
-        guard !isLargeUnitEvident(rate, of: parts, form: form) else { return [choice] }
-        let quantity: MeterUnit.Quantity = form == .meanPower ? .power : .energy
-        return quantity.units.prefix(2).reversed().map { unit in
-            let meaning = [choice.meaning, mean(rate, in: unit)].filter { !$0.isEmpty }.joined(separator: ", ")
-            return .init(flag, "\(choice.value):\(unit.symbol)", meaning)
-        }
-    }
-
-    private static func isLargeUnitEvident(_ rate: Double, of parts: [Candidate], form: ChannelMeaning.Form?) -> Bool {
-        // Whole numbers are how small units are written.
-        rate < (parts.allSatisfy(\.traits.isWhole) && form != .register ? plausibleKw / 10 : plausibleKw)
-    }
-
-    private static func mean(_ rate: Double, in unit: MeterUnit) -> String {
-        "a mean of \((rate / unit.divisor * 1_000).rounded() / 1_000) kW"
-    }
-
-    private func guess(_ quantity: MeterUnit.Quantity, rate: Double, _ findings: inout Findings)
-        throws(MeterFileRefusal) -> MeterUnit
-    {
-        let (large, small) = (quantity.units[0], quantity.units[1])
-        // A flag without a unit has meant kWh or kW in every release.
-        let isLarge = roles.main[0].channel.flag != nil || Self.isLargeUnitEvident(rate, of: roles.main, form: form)
-        let isSmall = meanVolt.map { $0 < 1_000 && rate * 1_000 / (3 * $0) > Self.plausibleAmp } ?? false
-        let doubt = "does not state the unit of \(roles.main.names)"
-        let unit = isLarge ? large : small
-        var choices = quantity.units.map {
-            // Large values may be skipped, and the validation of a register depends on the size of its steps.
-            let isLinear = $0 == unit || $0.divisor > unit.divisor && form != .register
-            return MeterFileRefusal.Choice(
-                .unit, $0.symbol, total: isLinear ? .scaled(unit.divisor / $0.divisor) : .read)
-        }
+    private func refusal(withoutUnitOf quantity: MeterUnit.Quantity) -> MeterFileRefusal {
+        var choices = quantity.units.map { MeterFileRefusal.Choice(.unit, $0.symbol) }
         // The energy of an interval and its mean power have the same shape.
-        for unit in form == .usage ? MeterUnit.Quantity.power.units : [] {
-            if roles.main[0].meaning.quantity == nil, roles.main[0].channel.flag == nil {
-                choices.append(.init(.unit, unit.symbol, total: .read))
-            } else if let columns = roles.main.flagValue {
-                choices.append(.init(.meanPower, "\(columns):\(unit.symbol)", total: .read))
-            }
+        let powers = form == .usage ? MeterUnit.Quantity.power.units : []
+        if roles.main[0].meaning.quantity == nil, roles.main[0].channel.flag == nil {
+            choices += powers.map { .init(.unit, $0.symbol) }
+        } else {
+            choices += roles.main.choices(.meanPower, in: powers)
         }
-        guard isLarge || isSmall else { throw MeterFileRefusal("the file \(doubt)", choices) }
-        findings.ask("The file \(doubt). It is taken as \(unit.symbol), \(Self.mean(rate, in: unit)).", choices)
-        return unit
+        return MeterFileRefusal("the file does not state the unit of \(roles.main.names)", choices)
     }
 
     private func check(_ candidate: Candidate, findings: inout Findings) throws(MeterFileRefusal) {
         if let example = candidate.channel.unclearNumber ?? candidate.channel.assumedNumber,
-            candidate.meaning.mayBeLoad,
-            candidate.channel.flag?.unit?.divisor ?? 1 >= 1
+            candidate.meaning.mayBeLoad
         {
             let marks = example.contains(",") ? ["comma", "point"] : ["point", "comma"]
             let doubt = "nothing shows whether \(example) in \(candidate.name) has a decimal \(marks[0])"
-            guard candidate.channel.flag != nil || candidate.channel.unclearNumber == nil else {
-                throw MeterFileRefusal(
-                    doubt,
-                    [
-                        .init(.decimal, marks[0], "it has a fraction"),
-                        .init(.decimal, marks[1], "it is \(example.filter(\.isNumber))"),
-                    ])
+            guard candidate.channel.unclearNumber == nil else {
+                let meanings = ["it has a fraction", "it is \(example.filter(\.isNumber))"]
+                throw MeterFileRefusal(doubt, zip(marks, meanings).map { .init(.decimal, $0, $1) })
             }
             findings.warnings.append(
                 "It is assumed, but \(doubt): give --decimal \(marks[1]) if it separates thousands.")
@@ -195,8 +141,7 @@ struct UnitRule {
                         .init(flag.name, "\(column):\(quantity?.baseUnit.symbol ?? "")", "the header is wrong"),
                     ] : [])
         }
-        // A unit a thousand times larger is the released way to say that a mark separates thousands.
-        guard let given = flag.unit, given != written, candidate.channel.unclearNumber == nil else { return }
+        guard let given = flag.unit, given != written else { return }
         throw MeterFileRefusal(
             "\(candidate.name) is in \(written.symbol), but --\(flag.name.rawValue) says \(given.symbol): leave out the unit"
         )

@@ -16,9 +16,9 @@ package struct MeterReadings: Sendable {
 
     /// The lines that were skipped so far, with those of reading the file.
     private(set) var findings: Findings
-    private(set) var gaps = 0
-    /// By floor, the times without data. Those that begin and end in one quarter of an hour are joined, which bounds the list.
-    private(set) var missing: [Int: [Range<Int64>]] = [:]
+    private(set) var gaps = ReadingBuilder.Gaps()
+    /// By floor.
+    private(set) var missing: [Int: MissingTimes] = [:]
     private(set) var withoutRegister = 0
     /// See ``ReadingBuilder/Output/heldSurplusKwh``.
     private(set) var heldSurplusKwh = 0.0
@@ -50,7 +50,7 @@ package struct MeterReadings: Sendable {
             builder = ReadingBuilder(plan.conversion)
             meanPower = derivesPower ? MeanPower() : nil
         }
-        var output = ReadingBuilder.Output()
+        var output = ReadingBuilder.Output(gaps: gaps)
         while rows != nil, output.readings.count + output.problems.count < Self.batchMax {
             if var row = try rows?.next() {
                 checkRegister(&row)
@@ -61,24 +61,15 @@ package struct MeterReadings: Sendable {
             }
         }
         for problem in output.problems { findings.skip(line: problem.line, problem.reason) }
-        gaps += output.gaps
+        gaps = output.gaps
         heldSurplusKwh += output.heldSurplusKwh
-        if let floor = output.readings.first?.piano { for gap in output.missing { addMissing(gap, floor: floor) } }
+        if let floor = output.readings.first?.piano {
+            for (flow, gap) in output.missing { missing[floor, default: MissingTimes()].add(gap, of: flow) }
+        }
         waiting = (meanPower?.filled(output.readings) ?? output.readings)[...]
     }
 
-    private mutating func addMissing(_ gap: Range<Int64>, floor: Int) {
-        var fromMs = gap.lowerBound
-        if let last = missing[floor]?.last,
-            last.lowerBound / QuarterEnergy.lengthMs == gap.upperBound / QuarterEnergy.lengthMs
-        {
-            fromMs = last.lowerBound
-            missing[floor]?.removeLast()
-        }
-        missing[floor, default: []].append(fromMs..<gap.upperBound)
-    }
-
-    /// A missing register becomes the error code -1, which processes of release 0.1.0 understand too.
+    /// A missing register becomes the error code -1.
     private mutating func checkRegister(_ row: inout MeterRow) {
         guard plan.conversion.form == .register,
             row.reading.hasRegisterError || plan.expectsRegister && row.reading.kwh == nil

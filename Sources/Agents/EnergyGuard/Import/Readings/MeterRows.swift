@@ -19,6 +19,8 @@ struct MeterRow: Sendable {
 struct MeterRows: Sendable {
     private struct Source: Sendable {
         let input: MeterPlan.Input
+        /// See ``BlankRule/requiredChannels``.
+        let isRequired: Bool
         var cursor: FinestCursor
         var head: SeriesPoint?
         var lastValue: Double?
@@ -39,7 +41,10 @@ struct MeterRows: Sendable {
         for input in plan.inputs {
             guard var cursor = recording.cursor(channel: input.channel, floor: floor) else { continue }
             let head = try cursor.next()
-            sources.append(Source(input: input, cursor: cursor, head: head))
+            sources.append(
+                Source(
+                    input: input, isRequired: plan.blanks?.requiredChannels.contains(input.channel) == true,
+                    cursor: cursor, head: head))
         }
     }
 
@@ -50,8 +55,12 @@ struct MeterRows: Sendable {
         guard let ms = earliest else { return nil }
         lastMs = max(lastMs + 1, plan.roundsTimesUp ? SeriesTraits.roundedUp(ms) : ms)
         var row = MeterRow(reading: Reading(piano: floor, timestampMs: lastMs), line: 0)
+        var lacking: [MeterPlan.Input.Target] = []
         for index in sources.indices {
-            guard let point = sources[index].head, point.ms == ms else { continue }
+            guard let point = sources[index].head, point.ms == ms else {
+                if sources[index].isRequired { lacking.append(sources[index].input.target) }
+                continue
+            }
             sources[index].head = try sources[index].cursor.next()
             var sum = point.value
             while let other = sources[index].head, other.ms == ms, other.value == point.value || plan.sameTime != nil {
@@ -83,7 +92,30 @@ struct MeterRows: Sendable {
             piano: floor, kwh: sums.kwh, exportedKwh: sums.exportedKwh, kw: sums.kw, amp: sums.amp, volt: sums.volt,
             phases: sums.phases,
             timestampMs: sums.timestampMs)
+        if let blanks = plan.blanks { complete(&row, lacking: lacking, by: blanks) }
         return row
+    }
+
+    /// Makes a direction unknown if a required part lacks, and 0 where the file leaves out its zeros.
+    private func complete(_ row: inout MeterRow, lacking: [MeterPlan.Input.Target], by rule: BlankRule) {
+        let isPower = plan.conversion.form == .meanPower
+        var (drawn, fed) = isPower ? (row.reading.kw, row.exportedKw) : (row.reading.kwh, row.reading.exportedKwh)
+        guard drawn == nil || fed == nil && plan.conversion.hasExportColumn || !lacking.isEmpty else { return }
+        if lacking.contains(isPower ? .power : .energy) {
+            drawn = nil
+        } else if drawn == nil, fed ?? 0 > 0, rule.zeroTimes[.drawn]?.contains(row.ms) == true {
+            drawn = 0
+        }
+        if lacking.contains(isPower ? .exportedPower : .exportedEnergy) {
+            fed = nil
+        } else if fed == nil, drawn != nil, rule.zeroTimes[.exported]?.contains(row.ms) == true {
+            fed = 0
+        }
+        if isPower {
+            (row.reading.kw, row.exportedKw) = (drawn, fed)
+        } else {
+            (row.reading.kwh, row.reading.exportedKwh) = (drawn, fed)
+        }
     }
 
     /// The sum of the latest value of each part, which may report at different times; nil until all have. An error code passes through.

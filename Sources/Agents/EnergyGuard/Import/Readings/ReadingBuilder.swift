@@ -22,10 +22,10 @@ struct ReadingBuilder: Sendable {
         var zone: CivilZone
         /// Set for energy and mean power of intervals.
         var intervals: IntervalCutter.Rule?
-        /// Whether a negative interval is export. Otherwise it is an error code.
+        /// Whether a negative interval or sample is export. Otherwise it is an error code.
         var isSigned = false
-        /// Whether summed readings have a register of exported energy.
-        var exports = false
+        /// Whether the export has values of its own, without which an interval's export is unknown.
+        var hasExportColumn = false
         /// Whether the rows say nothing about drawn energy.
         var isExportOnly = false
         /// Whether import and export of the same time cancel out.
@@ -35,11 +35,24 @@ struct ReadingBuilder: Sendable {
         /// Whether the builder makes the register.
         var isSummed: Bool { form != nil && form != .register }
 
-        func warning(gaps: Int) -> String {
-            let what =
+        func warnings(about gaps: Gaps) -> [String] {
+            let rows =
                 intervals == nil ? "gaps of over \(PowerStep.gapMaxText) have no samples" : "intervals have no row"
-            return "\(gaps) \(what): their energy is missing from the totals."
+            let counts = [
+                (gaps.rows, rows), (gaps.drawn, "intervals have no consumption"),
+                (gaps.exported, "intervals have no export"),
+            ]
+            return counts.filter { $0.0 > 0 }.map { "\($0) \($1): their energy is missing from the totals." }
         }
+    }
+
+    /// Counts what a file lacks.
+    struct Gaps: Sendable {
+        /// Intervals without a row, and longer times between samples of power.
+        var rows = 0
+        /// Intervals that have only the other direction.
+        var drawn = 0
+        var exported = 0
     }
 
     /// What has come of the rows.
@@ -47,12 +60,13 @@ struct ReadingBuilder: Sendable {
         var readings: [Reading] = []
         /// Rows that are not readings.
         var problems: [(line: Int, reason: String)] = []
-        /// Intervals without a row, and longer times between samples of power. The register stands still in them.
-        var gaps = 0
-        /// The times without data, in milliseconds since 1970.
-        var missing: [Range<Int64>] = []
+        var gaps = Gaps()
+        /// The times without data, in milliseconds since 1970. The register stands still in them.
+        var missing: [(flow: EnergyFlow, time: Range<Int64>)] = []
         /// The energy that samples of an unknown kind would add if each held until the next.
         var heldSurplusKwh = 0.0
+
+        fileprivate mutating func addMissing(_ time: Range<Int64>) { missing += [(.drawn, time), (.exported, time)] }
     }
 
     private let conversion: Conversion
@@ -105,6 +119,10 @@ struct ReadingBuilder: Sendable {
             return
         }
         var reading = row.reading
+        if conversion.form == .instantPower, !conversion.isSigned, let kw = reading.kw, kw < 0 {
+            return output.problems.append(
+                (row.line, "its power of \(kw) kW is the file's only negative value, like an error code"))
+        }
         if let exportedKw = row.exportedKw { reading.kw = Self.rounded((reading.kw ?? 0) - exportedKw) }
         guard !reading.isEmpty, isValid(reading, line: row.line, nowMs: nowMs, &output) else { return }
         if conversion.form == .instantPower { integrate(&reading, &output) }
@@ -122,8 +140,12 @@ struct ReadingBuilder: Sendable {
     {
         let hours = Double(interval.count) / 3_600_000
         let isPower = conversion.form == .meanPower
-        let drawn = isPower ? (row.reading.kw ?? 0) * hours : row.reading.kwh ?? 0
-        let fed = isPower ? (row.exportedKw ?? 0) * hours : row.reading.exportedKwh ?? 0
+        let values =
+            isPower
+            ? (row.reading.kw.map { $0 * hours }, row.exportedKw.map { $0 * hours })
+            : (row.reading.kwh, row.reading.exportedKwh)
+        let (drawn, fed) = (values.0 ?? 0, values.1 ?? 0)
+        let lacksDrawn = values.0 == nil && !conversion.isExportOnly
         guard drawn >= 0 || conversion.isSigned else {
             return output.problems.append((row.line, "expected a usage of 0 kWh or more, found \(drawn)"))
         }
@@ -131,17 +153,26 @@ struct ReadingBuilder: Sendable {
             return output.problems.append((row.line, "its interval overlaps the one before"))
         }
         var reading = row.reading
-        reading.kw = row.reading.kw.map { $0 - (row.exportedKw ?? 0) } ?? Self.rounded((drawn - fed) / hours)
+        reading.kw =
+            row.reading.kw.map { $0 - (row.exportedKw ?? 0) }
+            ?? (lacksDrawn ? nil : Self.rounded((drawn - fed) / hours))
         (reading.kwh, reading.exportedKwh, reading.timestampMs) = (kwh + max(0, drawn), nil, interval.upperBound)
         guard isValid(reading, line: row.line, nowMs: nowMs, &output) else { return }
         if lastMs != interval.lowerBound || !hasEmitted {
             if let lastMs, case let count = (Int(interval.lowerBound - lastMs) + interval.count / 2) / interval.count,
                 count > 0
             {
-                output.gaps += count
-                output.missing.append(lastMs..<interval.lowerBound)
+                output.gaps.rows += count
+                output.addMissing(lastMs..<interval.lowerBound)
             }
             emit(withRegisters(reading, atMs: interval.lowerBound), to: &output)
+        }
+        if lacksDrawn {
+            output.gaps.drawn += 1
+            output.missing.append((.drawn, interval))
+        } else if values.1 == nil, conversion.hasExportColumn {
+            output.gaps.exported += 1
+            output.missing.append((.exported, interval))
         }
         kwh += max(0, drawn)
         exportedKwh += fed + max(0, -drawn)
@@ -160,8 +191,8 @@ struct ReadingBuilder: Sendable {
                 if !hasEmitted { emit(last, to: &output) }
                 (kwh, exportedKwh) = (kwh + step.drawnKwh, exportedKwh + step.exportedKwh)
             } else {
-                output.gaps += 1
-                output.missing.append(last.timestampMs..<reading.timestampMs)
+                output.gaps.rows += 1
+                output.addMissing(last.timestampMs..<reading.timestampMs)
             }
             reading.kw = now
         }
@@ -174,7 +205,7 @@ struct ReadingBuilder: Sendable {
             lastMs.map { SeriesTraits.spansMidnight(from: $0, to: reading.timestampMs, zone: conversion.zone) } ?? true
         let midnightMs = ConsumptionPeriod.day.start(of: reading.timestampMs, zone: conversion.zone)
         if let lastMs, lastMs < ConsumptionPeriod.day.start(of: midnightMs - 1, zone: conversion.zone) {
-            output.missing.append(lastMs..<midnightMs)
+            output.addMissing(lastMs..<midnightMs)
         }
         if let last, last.timestampMs < midnightMs, midnightMs < reading.timestampMs,
             reading.kwh ?? .infinity < counters.kwh ?? 0
@@ -194,7 +225,7 @@ struct ReadingBuilder: Sendable {
     private func withRegisters(_ reading: Reading, atMs ms: Int64) -> Reading {
         var reading = reading
         (reading.kwh, reading.exportedKwh, reading.timestampMs) = (
-            Self.rounded(kwh), conversion.exports ? Self.rounded(exportedKwh) : nil, ms
+            Self.rounded(kwh), conversion.hasExportColumn || conversion.isSigned ? Self.rounded(exportedKwh) : nil, ms
         )
         return reading
     }

@@ -16,10 +16,16 @@ struct Channel: Sendable {
     var unclearNumber: String?
     /// A number such as `1,190` between semicolons: its comma is taken as decimal, with a warning.
     var assumedNumber: String?
-    /// The cells without a number, and the first of them.
+    /// The cells without a number, and the first of them. One with a text such as `n/a` goes before an empty one.
     var blanks: (count: Int, line: Int, text: String)?
 
     var name: String { ([column ?? "", meter] + labels).filter { !$0.isEmpty }.joined(separator: ", ") }
+
+    mutating func addBlank(_ cell: String, line: Int) {
+        let text = cell == "-" ? "" : cell
+        let first = blanks.flatMap { $0.text.isEmpty && !text.isEmpty ? nil : $0 } ?? (count: 0, line: line, text: text)
+        blanks = ((blanks?.count ?? 0) + 1, first.line, first.text)
+    }
 }
 
 /// The values of a file as series in time, before it is known which of them count and how. Every format is read into this form.

@@ -36,6 +36,8 @@ package struct LoadProfile: Equatable, Sendable {
     /// The meters of the sum that have no data at all in the range.
     package private(set) var missingFloors: [Int] = []
 
+    /// See ``MeterQuarters/lackingStartsMs(in:)``.
+    private var lackingStartsMs: [Int64] = []
     /// No meter of the sum was in service before this time; nil for the sum of no meters.
     private var serviceStartMs: Int64?
 
@@ -53,6 +55,7 @@ package struct LoadProfile: Equatable, Sendable {
     init(floor: Int, _ quarters: MeterQuarters, isReversed: Bool, in range: Range<Int64>) {
         let (drawn, exported) = isReversed ? (quarters.exported, quarters.drawn) : (quarters.drawn, quarters.exported)
         self.init(floor: floor, drawn: drawn, exported: exported, in: range)
+        lackingStartsMs = quarters.lackingStartsMs(in: range)
     }
 
     /// A meter's profile as a term of a sum, which lacks nothing for the time before the meter's first data.
@@ -71,6 +74,7 @@ package struct LoadProfile: Equatable, Sendable {
         exported = exported.adding(other.exported, startsMs: startsMs)
         serviceStartMs = min(startsMs.own, startsMs.other)
         missingFloors += other.missingFloors
+        if !other.lackingStartsMs.isEmpty { lackingStartsMs = Set(lackingStartsMs + other.lackingStartsMs).sorted() }
     }
 
     /// Returns the net energy that this meter measured and the meters under it did not, for the quarters that both know.
@@ -123,7 +127,7 @@ package struct LoadProfile: Equatable, Sendable {
         let due = (.min..<dueMs).clamped(to: range)
         // A generator's meter may have no register of drawn energy, although a correction states 0 kWh of it.
         let leading = drawn.count < exported.count && drawn.allSatisfy { $0.kwh == 0 } ? exported : drawn
-        let hasData = missingFloors.isEmpty && (kwh ?? exportedKwh) != nil
+        let hasData = missingFloors.isEmpty && (kwh ?? exportedKwh) != nil && lackingStartsMs.within(due) { $0 }.isEmpty
         return Total(
             kwh: kwh, exportedKwh: exportedKwh,
             quality: max(

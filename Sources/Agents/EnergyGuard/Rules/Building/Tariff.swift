@@ -77,6 +77,9 @@ package struct Tariff: Equatable, Sendable {
     /// Creates a tariff with one price at all times.
     package init(currency: String, price: Double) { (self.currency, self.price) = (currency, price) }
 
+    /// Whether a price depends on the local hour or day.
+    package var needsZone: Bool { !bands.isEmpty || fromDay != nil || toDay != nil }
+
     /// One problem for each band that overlaps an earlier one, with a time at which both apply.
     package var problems: [FieldError] {
         bands.enumerated().compactMap { index, band in

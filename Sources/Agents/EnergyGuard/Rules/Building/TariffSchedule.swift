@@ -5,9 +5,11 @@ package struct TariffSchedule: Sendable {
     /// Per kWh, by the start of each quarter of an hour.
     package var marketPrices: [Int64: Double] = [:]
 
-    /// Takes tariffs in the order of their first days; nil if there are none.
-    package init?(_ tariffs: [Tariff], zone: CivilZone) {
-        guard !tariffs.isEmpty else { return nil }
+    /// Takes tariffs in the order of their first days; nil if there are none, or if one needs the zone and that is unknown.
+    package init?(_ tariffs: [Tariff], zone: CivilZone?) {
+        guard !tariffs.isEmpty, let zone = zone ?? (tariffs.contains(where: \.needsZone) ? nil : .utc) else {
+            return nil
+        }
         func start(_ day: Int64?) -> Int64? { day.map { ConsumptionPeriod.begin(ofDay: $0, zone: zone) } }
         periods = zip(tariffs, tariffs.dropFirst().map(\.fromDay) + [nil]).map { tariff, nextDay in
             let fromMs = start(tariff.fromDay) ?? .min

@@ -97,10 +97,11 @@ package struct Consumption: Equatable, Sendable {
         var periods = list(meter.drawn, by: period, fromMs: fromMs, toMs: toMs, zone: zone)
         let exported = list(meter.exported, by: period, fromMs: fromMs, toMs: toMs, zone: zone)
         for index in periods.indices {
-            let quarters = meter.exported.within(periods[index].fromMs..<periods[index].toMs)
+            let range = periods[index].fromMs..<periods[index].toMs
+            let quarters = meter.exported.within(range)
             periods[index].exportedKwh = exported[index].kwh
             periods[index].quality = max(
-                periods[index].quality,
+                periods[index].quality, meter.lackingStartsMs(in: range).isEmpty ? .measured : .missing,
                 quarters.worstDoubt(inSumOf: (periods[index].kwh ?? 0) + (exported[index].kwh ?? 0)))
         }
         return periods

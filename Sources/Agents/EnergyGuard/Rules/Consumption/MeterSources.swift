@@ -22,6 +22,11 @@ package struct MeterQuarters: Equatable, Sendable {
         (self.drawn, self.exported) = (drawn, exported)
     }
 
+    /// The starts of the quarters in a range that lack one direction or both, ascending.
+    func lackingStartsMs(in range: Range<Int64>) -> [Int64] {
+        lacking.values.flatMap { $0.within(range).map(\.startMs) }.sorted()
+    }
+
     /// Adds the quarters of a later range.
     package mutating func append(_ later: Self) {
         drawn += later.drawn
@@ -42,23 +47,27 @@ package struct MeterSources: Sendable {
         fileprivate let isSummed: Bool
         fileprivate let overrides: Bool
         private let gaps: [Range<Int64>]?
+        private let exportedGaps: [Range<Int64>]?
         private let isFromPower: Bool
         private let isEstimated: Bool
 
         /// `isSummed` is true if the registers were added up from the file's rows, and so have an origin of their own.
         /// `gaps` are the ascending times for which such a file has no rows; nil if its import did not record them.
+        /// `exportedGaps` replace them for the export.
         package init(
             _ samples: MeterSamples, isSummed: Bool, overrides: Bool = false, gaps: [Range<Int64>]? = nil,
+            exportedGaps: [Range<Int64>]? = nil,
             isFromPower: Bool = false, isEstimated: Bool = false
         ) {
-            (self.isFromPower, self.isEstimated) = (isFromPower, isEstimated)
+            (self.isFromPower, self.isEstimated, self.exportedGaps) = (isFromPower, isEstimated, exportedGaps ?? gaps)
             (self.samples, self.isSummed, self.overrides, self.gaps) = (samples, isSummed, overrides, gaps)
         }
 
         fileprivate func curve(of flow: EnergyFlow) -> EnergyCurve {
             guard isSummed else { return EnergyCurve(samples[flow], opposite: samples[flow.opposite]) }
             return EnergyCurve(
-                cumulative: samples[flow].samples, gaps: gaps ?? inferredGaps(of: flow), isFromPower: isFromPower,
+                cumulative: samples[flow].samples,
+                gaps: (flow == .drawn ? gaps : exportedGaps) ?? inferredGaps(of: flow), isFromPower: isFromPower,
                 isEstimated: isEstimated)
         }
 
@@ -132,9 +141,11 @@ package struct MeterSources: Sendable {
     private func lackingQuarters(
         of flow: EnergyFlow, in range: Range<Int64>, known: [QuarterEnergy], omitted: [QuarterEnergy]
     ) -> [QuarterEnergy] {
-        let spans = ([live] + (files + overriding).map(\.samples)).map {
-            MeterSamples(drawn: $0[flow], power: flow == .drawn ? $0.power : nil).span
+        func ownSpan(_ samples: MeterSamples) -> ClosedRange<Int64>? {
+            MeterSamples(drawn: samples[flow], power: flow == .drawn ? samples.power : nil).span
         }
+        // A file that has a direction lacks it wherever it has only the other.
+        let spans = [ownSpan(live)] + (files + overriding).map { ownSpan($0.samples) == nil ? nil : $0.samples.span }
         guard let span = ClosedRange(enclosing: spans) else { return [] }
         let lengthMs = QuarterEnergy.lengthMs
         let firstMs = (max(range.lowerBound, span.lowerBound) + lengthMs - 1) / lengthMs * lengthMs

@@ -130,10 +130,13 @@ struct ImportCatalog: Sendable {
         }
         loaded += try await load(reaching.filter { !requested.contains($0) })
         return Dictionary(grouping: loaded, by: \.name.revision).sorted { $0.key > $1.key }.map { _, months in
-            let gaps = months.flatMap { $0.stored.gaps ?? [] }.sorted { $0.lowerBound < $1.lowerBound }
+            func gaps(_ list: (ImportMonth) -> [Range<Int64>]?) -> [Range<Int64>]? {
+                guard months[0].stored.gaps != nil else { return nil }
+                return months.flatMap { list($0.stored) ?? [] }.sorted { $0.lowerBound < $1.lowerBound }
+            }
             return MeterSources.File(
                 MeterSamples(merging: months.map(\.stored.samples)), isSummed: months[0].isSummed,
-                overrides: months[0].overrides, gaps: months[0].stored.gaps == nil ? nil : gaps,
+                overrides: months[0].overrides, gaps: gaps(\.gaps), exportedGaps: gaps { $0.exportedGaps ?? $0.gaps },
                 isFromPower: months[0].stored.isFromPower == true, isEstimated: months[0].stored.isEstimated == true)
         }
     }

@@ -16,7 +16,7 @@ struct ImportFile: Sendable {
     /// See ``MeterReadings/derivesPower``.
     var derivesPower = false
     /// See ``MeterReadings/missing``.
-    var missing: [Int: [Range<Int64>]] = [:]
+    var missing: [Int: MissingTimes] = [:]
     /// Starts a pass over the readings. The function that it returns yields batches, floor by floor and in the order of time, and
     /// then nil.
     let readings: @Sendable () -> () throws -> [Reading]?

@@ -18,13 +18,20 @@ struct ImportMonth: Equatable, Sendable, Codable {
         var key: Key { Key(Self.prefix(floor: floor) + "\(month):\(importID):\(revision)") }
     }
 
+    /// Version 1 has no `exportedGaps`.
+    static let formatVersion = 2
+
     private(set) var version = 1
     var samples = MeterSamples()
-    /// The times without rows that end in this month, in milliseconds since 1970. Releases up to 0.3.0 neither write nor read them.
+    /// The times without data that touch this month, in milliseconds since 1970; nil in the months of 0.3.0 and earlier.
     var gaps: [Range<Int64>]?
+    /// The same for the export, if they differ from `gaps`.
+    var exportedGaps: [Range<Int64>]? {
+        didSet { if exportedGaps != nil { version = 2 } }
+    }
     /// True if the registers were integrated from samples of power.
     var isFromPower: Bool?
-    /// True if that integral is in doubt. Releases up to 0.4.0 neither write nor read it.
+    /// True if that integral is in doubt.
     var isEstimated: Bool?
 }
 
@@ -67,14 +74,16 @@ struct ImportMonthBuilder {
             let name = ImportMonth.Name(
                 floor: reading.piano, month: ImportMonth.Name.month(atMs: atMs), importID: importID, revision: revision)
             let endMs = ConsumptionPeriod.month.next(after: atMs, zone: .utc)
-            let gaps = file.missing[reading.piano, default: []].within(
-                ConsumptionPeriod.month.start(of: atMs, zone: .utc)..<endMs, by: \.upperBound)
+            let missing = file.missing[reading.piano] ?? MissingTimes()
+            let month = ConsumptionPeriod.month.start(of: atMs, zone: .utc)..<endMs
+            let (gaps, exportedGaps) = (missing.drawn.touching(month), missing.exported.touching(month))
             open = (
                 name, endMs,
                 ImportMonth(
-                    gaps: Array(gaps), isFromPower: file.isFromPower ? true : nil,
+                    gaps: gaps, isFromPower: file.isFromPower ? true : nil,
                     isEstimated: file.isEstimated ? true : nil)
             )
+            if exportedGaps != gaps { open?.month.exportedGaps = exportedGaps }
         }
         open?.month.samples.insert(reading, atMs: atMs)
         if let kw = reading.kw, let span = powerSpans[reading.piano],
@@ -93,5 +102,12 @@ struct ImportMonthBuilder {
     mutating func takeClosed() -> [(name: ImportMonth.Name, month: ImportMonth)] {
         defer { closed = [] }
         return closed
+    }
+}
+
+extension [Range<Int64>] {
+    /// The gaps, which ascend, that overlap a range or end at its start.
+    fileprivate func touching(_ range: Range<Int64>) -> Self {
+        Array(within(range.lowerBound..<Int64.max, by: \.upperBound).prefix { $0.lowerBound < range.upperBound })
     }
 }

@@ -119,6 +119,11 @@ struct Importer: Sendable {
 
     private static func digest(of file: ImportFile) async throws -> String {
         var hash = XXH64.hash(file.parts.map { ($0.isSummed ? 1 : 0) + (file.overrides ? 2 : 0) })
+        // An unknown interval and one of 0 kWh give the same readings.
+        for part in file.parts {
+            guard let missing = file.missing[part.floor], missing.drawn != missing.exported else { continue }
+            hash = XXH64.hash(StoredJSON.encode([missing.drawn, missing.exported]), seed: hash)
+        }
         let next = file.readings()
         while let readings = try next() {
             for reading in readings { hash = XXH64.hash(ReadingDocument(reading).encoded(), seed: hash) }
