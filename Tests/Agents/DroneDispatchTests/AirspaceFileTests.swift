@@ -1,5 +1,6 @@
 import DroneDispatch
 import DroneDispatchRules
+import Tables
 import Testing
 
 private typealias Map = MapSamples
@@ -80,8 +81,10 @@ struct AirspaceFileTests {
         for text in [json, kml] {
             let little: [UInt8] = text.utf16.flatMap { [UInt8($0 & 0xFF), UInt8($0 >> 8)] }
             let windows: [UInt8] = text.unicodeScalars.map { $0 == "–" ? 0x96 : UInt8($0.value) }
+            #expect(throws: (any Error).self) { try Map.load(bytes: [windows]) }
             for bytes in [[0xEF, 0xBB, 0xBF] + Array(text.utf8), [0xFF, 0xFE] + little, windows] {
-                let result = try Map.load(bytes: [bytes])
+                let file = try CityFile(bytes: bytes, path: "file", encoding: TextEncoding("windows-1252"))
+                let result = try CityImport([file], stored: Map.load(Map.city()).city, options: .init(nowMs: Map.nowMs))
                 #expect(result.closesCentre(to: 400) && result.city.areas[0].name == "Città – sud")
             }
         }
@@ -226,6 +229,10 @@ struct AirspaceFileTests {
         let replaced = try Map.load(other, Map.city(), stored: both.city)
         #expect(replaced.isNewCity && replaced.isClosed(1_500, 0) && !replaced.isClosed(0, 0))
         #expect(try Map.load(Map.city()).areasOpened(since: both.city).count == 2)
+        #expect(
+            replaced.areasOpened(since: both.city).map(\.id) == ["prison"],
+            "a namesake elsewhere does not keep it closed")
+        #expect(try Map.load(Map.city(), prison, other).areasOpened(since: both.city).isEmpty)
     }
 
     @Test func `a national file is clipped to the bounds`() throws {

@@ -33,7 +33,8 @@ struct FeatureRoleTests {
         (#""kind":"no_fly""#, "without a radius"), (#""aeroway":"helipad""#, "without a radius"),
         (#""shape":"Circle""#, "without a radius"), (#""shape":"CircleMarker","radius":10"#, "without a radius"),
         (#""radius":"1.500 m""#, "not one clear length"), (#""radius":-5"#, "not one clear length"),
-        (#""radius":"9 furlongs""#, "not one clear length"), (#""radius":0.45"#, "too small for metres"),
+        (#""radius":"9 furlongs""#, "not one clear length"), (#""radius":0.45"#, "may be kilometres"),
+        (#""radius":5"#, "radius=radius_km"), (#""radius":30"#, "may be kilometres"),
         (#""places":2,"radius":450"#, "marks a restriction"), (#""note":"No drones here""#, "suggests a restriction"),
         (#""safety_radius":450"#, "suggests a restriction"),
     ])

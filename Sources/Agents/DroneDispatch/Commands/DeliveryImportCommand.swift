@@ -14,7 +14,7 @@ struct DeliveryImportCommand: AsyncParsableCommand {
             A row needs the coordinates of its destination, those of its origin or --origin, and a weight or --weight. It may have a \
             reference, a priority, and an earliest and a latest time. The import finds the columns by their English, German or Italian names, and prints how it \
             read them. If a row is invalid or ambiguous, nothing is placed and the error names the cause. Importing a row again \
-            within 24 hours does not place it twice.
+            within 24 hours does not place it twice. A changed row is invalid until its earlier delivery is cancelled.
 
               stormo deliveries import orders.xlsx --check
               stormo deliveries import orders.csv --time-zone Europe/Rome
@@ -27,6 +27,8 @@ struct DeliveryImportCommand: AsyncParsableCommand {
     var check = false
     @Flag(help: "Place the valid rows even if others are invalid. The exit code is then 2.") var skipInvalid = false
     @Flag(help: "Place rows again that an import has placed within 24 hours.") var again = false
+    @Flag(help: "Place a new row also if its reference has a delivery that is not from this file.") var moreParcels =
+        false
     @Option(help: "\(Name.timeZone.help)") var timeZone: String?
     @Option(help: "\(Name.dates.help)") var dates: String?
     @Option(help: "\(Name.decimal.help)") var decimal: String?
@@ -35,6 +37,7 @@ struct DeliveryImportCommand: AsyncParsableCommand {
     @Option(help: "\(Name.priorities.help)") var priorities: String?
     @Option(help: "\(Name.weight.help)") var weight: String?
     @Option(parsing: .unconditional, help: "\(Name.origin.help)") var origin: String?
+    @Option(help: "\(Name.encoding.help)") var encoding: String?
     @OptionGroup var flags: ClientFlags
     @OptionGroup var format: OutputOptions
 
@@ -52,10 +55,15 @@ struct DeliveryImportCommand: AsyncParsableCommand {
         let session = try session()
         let city = try await session?.run { try await $0.zones() }
         let entrance = OrderEntrance(city: city, rules: FleetSettings(), nowMs: Int64(SystemClock.wallMs))
-        let contents = try orderFile.orders(admittedBy: entrance) {
+        var contents = try orderFile.orders(admittedBy: entrance) {
             line.show("reading the file: \(Int(50 + 50 * $0)) %")
         }
         line.clear()
+        if let session, !again, !moreParcels {
+            contents.refuse(
+                duplicates: try await session.run { [contents] in try await $0.deliveriesDuplicated(by: contents.orders)
+                })
+        }
         for complaint in contents.complaints { Console.error(complaint) }
         let counts = "\(contents.orders.count) valid, \(contents.skipped) invalid"
         guard let session, !check else {
@@ -69,7 +77,8 @@ struct DeliveryImportCommand: AsyncParsableCommand {
             throw OrderFileError(path: file, problem: "\(counts); nothing was placed\(advice)")
         }
         let again = again
-        let results = try await session.run { try await Self.place(contents.orders, in: $0, again: again) }
+        let results = try await session.run { [contents] in try await Self.place(contents.orders, in: $0, again: again)
+        }
         print(results)
         let (placed, repeated) = (results.count { $0.repeated == false }, results.count { $0.repeated == true })
         let left = contents.skipped + contents.orders.count - results.count
@@ -80,7 +89,7 @@ struct DeliveryImportCommand: AsyncParsableCommand {
     private func options() throws -> OrderFileOptions {
         let given: [Name: String?] = [
             .timeZone: timeZone, .dates: dates, .decimal: decimal, .sheet: sheet, .columns: columns,
-            .priorities: priorities, .weight: weight, .origin: origin,
+            .priorities: priorities, .weight: weight, .origin: origin, .encoding: encoding,
         ]
         do { return try OrderFileOptions(given.compactMapValues(\.self)) } catch { throw ValidationError("\(error)") }
     }

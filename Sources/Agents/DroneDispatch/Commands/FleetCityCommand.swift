@@ -4,6 +4,7 @@ import CommandKit
 import DroneDispatchRules
 import Settings
 import StormoClient
+import Tables
 import WireTransport
 
 /// `stormo fleet city`.
@@ -11,8 +12,8 @@ struct FleetCityCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "city", abstract: "Show the city, or load a city and its airspace from files.",
         discussion: """
-            A FILE is GeoJSON, ED-318, ED-269, KML, KMZ or OpenAir. A city's file has charge points, and replaces the stored city \
-            with all its published airspace. In it, points are charge points (property `places`: how many drones charge \
+            A FILE is GeoJSON, ED-318, ED-269, KML, KMZ or OpenAir. A city's file has charge points, and replaces the stored city. \
+            It is refused if that would remove a no-fly area, unless you give --replace. In it, points are charge points (property `places`: how many drones charge \
             there at a time) and polygons are zones, unless their property `kind` is `no_fly` or `bounds`, or other \
             properties mark a restriction. In a file without a city every feature is a no-fly area, and is added to the \
             city of the other files or to the stored city. A restriction that cannot be obeyed refuses all files, and \
@@ -42,6 +43,7 @@ struct FleetCityCommand: AsyncParsableCommand {
             "Read a property as radius, lower, upper, start or end, or ignore it. A unit may follow, as in Zone=radius_km or Base=lower_ft_agl. Can be repeated.",
             valueName: "name=meaning"))
     var property: [String] = []
+    @Option(help: "\(TextEncoding.help)") var encoding: String?
     @OptionGroup var flags: SettingFlags<FleetScope>
     @OptionGroup var format: OutputOptions
 
@@ -76,9 +78,12 @@ struct FleetCityCommand: AsyncParsableCommand {
             return format.print(Output(city: city), lines: [Self.summary(of: city)])
         }
         let (read, options) = (try readFiles(), importOptions(rules))
-        if check, read.contains(where: \.isCity) { return print(try CityImport(read, options: options)) }
         let session: FleetSession
         do { session = try FleetSession(flags, rules: rules) } catch let error as ConfigurationError where check {
+            if read.contains(where: \.isCity) {
+                print(try CityImport(read, options: options))
+                return Console.error("note: it was not checked against the stored no-fly areas: \(error)")
+            }
             let reports = try CityImport.reportsWithoutCity(read, options: options)
             let verdict = "the airspace can be read, but was not checked against a city: \(error)"
             return format.print(Output(reports: reports), lines: reports.flatMap(\.lines) + [verdict])
@@ -93,18 +98,30 @@ struct FleetCityCommand: AsyncParsableCommand {
         _ read: [CityFile], into fleet: FleetStore<StormoClient>, options: CityImport.Options
     ) async throws -> (CityImport, notes: [String]) {
         // A city's file also replaces a stored city that is damaged.
-        let stored = read.contains(where: \.isCity) ? try? await fleet.publishedCity() : try await fleet.publishedCity()
+        var stored: City?
+        do throws(FleetStoreError) { stored = try await fleet.publishedCity() } catch {
+            guard case .damaged = error, read.contains(where: \.isCity) else { throw error }
+        }
         let base = replace && !read.contains(where: \.isCity) ? stored?.with(areas: [], atMs: options.nowMs) : stored
         var options = options
         if options.rules.highestGroundM == nil, !read.contains(where: \.isCity) {
             options.rules.highestGroundM = stored?.airspace.rules.highestGroundM
         }
         let result = try CityImport(read, stored: base, options: options)
-        let opened = stored.map(result.areasOpened)?.count ?? 0
-        var notes = opened == 0 ? [] : ["\(opened) stored no-fly areas are not in these files, and are removed by them"]
+        let opened = stored.map(result.areasOpened) ?? []
+        var notes = opened.isEmpty ? [] : ["these files remove \(Self.names(of: opened))"]
+        guard opened.isEmpty || replace else {
+            let problem = "would remove \(Self.names(of: opened)); give their files too, or --replace to open them"
+            throw DocumentError(key: files.joined(separator: ", "), problem: problem, isFile: true)
+        }
         guard !check else { return (result, notes) }
         if result.isNewCity {
-            try await fleet.change(city: result.city)
+            try await fleet.change(city: result.city) { present throws(FleetStoreError) in
+                // Another command may have added areas meanwhile.
+                guard replace || stored == nil || result.areasOpened(since: present).isEmpty else {
+                    throw .contended("the city")
+                }
+            }
         } else {
             try await fleet.changeCity { present throws(FleetStoreError) in
                 // Another command's areas would be lost.
@@ -121,13 +138,15 @@ struct FleetCityCommand: AsyncParsableCommand {
         return (result, notes)
     }
 
-    private func readFiles() throws(DocumentError) -> [CityFile] {
+    private func readFiles() throws -> [CityFile] {
+        let encoding = try TextEncoding(encoding)
         var progress = LiveLine()
         defer { progress.clear() }
         var read: [CityFile] = []
         for path in files {
             progress.show("reading \(path)", change: nil)
-            read.append(try CityFile(path: path, mappings: property.compactMap(PropertyMapping.init)))
+            read.append(
+                try CityFile(path: path, mappings: property.compactMap(PropertyMapping.init), encoding: encoding))
         }
         return CityFile.settled(read, hasRadius: radius != nil)
     }
@@ -147,6 +166,12 @@ struct FleetCityCommand: AsyncParsableCommand {
         format.print(
             Output(city: result.city, reports: result.reports),
             lines: [summary] + result.reports.flatMap(\.lines) + notes.map(TerminalText.line))
+    }
+
+    private static func names(of areas: [NoFlyArea]) -> String {
+        let names = areas.prefix(5).map(\.name.quoted).joined(separator: ", ")
+        return TerminalText.line(
+            "the stored no-fly areas \(names)\(areas.count > 5 ? " and \(areas.count - 5) more" : "")")
     }
 
     private static func summary(of city: City) -> String {

@@ -26,7 +26,7 @@ extension Dispatcher {
             case .record(let snapshot): try await store.record(snapshot)
             case .recordCity(_, let atMs): try await store.recordCity(atMs: atMs)
             case .advance(let delivery, let drone): try await advance(delivery, by: drone)
-            case .fail(let delivery, let reason): try await fail(delivery, reason: reason)
+            case .fail(let delivery, _): try await fail(delivery)
             case .withdraw(let delivery, let drone): try await withdraw(delivery, from: drone)
             case .markLate(let delivery): try await change(delivery, .markLate)
             case .estimate(let delivery, let etaMs): try await estimate(delivery, etaMs: etaMs)
@@ -147,7 +147,14 @@ extension Dispatcher {
         counters.add(.advanced)
     }
 
-    private func fail(_ delivery: Versioned<Delivery>, reason: String) async throws(FleetStoreError) {
+    /// A failure is final, so it is judged again by the stored city: the order may be for one that the state has not seen.
+    private func fail(_ delivery: Versioned<Delivery>) async throws(FleetStoreError) {
+        let city = try await store.zones()
+        let found =
+            delivery.value.status == .pending
+            ? Assignment(settings: store.rules, city: city).impossibility(of: DeliveryDemand(delivery.value))
+            : FleetUpkeep.obstacle(to: delivery.value, in: city.permanent)
+        guard let reason = found else { return feed(.city(city)) }
         try await change(delivery, .fail(reason: reason))
         counters.add(.failed)
         logger.notice("delivery failed", metadata: ["delivery": "\(delivery.value.id)", "reason": "\(reason)"])

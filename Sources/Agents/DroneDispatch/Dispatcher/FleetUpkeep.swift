@@ -97,7 +97,7 @@ struct FleetUpkeep: Sendable {
     }
 
     /// Why a delivery under way cannot be finished since the city has changed.
-    private static func obstacle(to delivery: Delivery, in city: City) -> String? {
+    static func obstacle(to delivery: Delivery, in city: City) -> String? {
         switch delivery.status {
         case .assigned: (city.blockage(at: delivery.origin) ?? city.blockage(at: delivery.destination))?.reason
         case .inFlight: city.blockage(at: delivery.dropOff)?.reason

@@ -1,7 +1,6 @@
 package import ApplicationKit
-import CSV
 package import DroneDispatchRules
-import Tables
+package import Tables
 import WireTransport
 
 /// A file of a city or of airspace, with the role of each feature: GeoJSON, ED-318, ED-269, KML, KMZ or OpenAir.
@@ -40,20 +39,26 @@ package struct CityFile: Sendable {
     }
 
     /// Reads a file or a pipe.
-    package init(path: String, mappings: [PropertyMapping] = []) throws(DocumentError) {
-        try self.init(path, mappings) { try ByteSource(path: path) }
+    package init(path: String, mappings: [PropertyMapping] = [], encoding: TextEncoding = .unnamed)
+        throws(DocumentError)
+    {
+        try self.init(path, mappings, encoding) { try ByteSource(path: path) }
     }
 
     /// Reads the bytes of a file. `path` names it in messages.
-    package init(bytes: [UInt8], path: String, mappings: [PropertyMapping] = []) throws(DocumentError) {
-        try self.init(path, mappings) { ByteSource(bytes) }
+    package init(bytes: [UInt8], path: String, mappings: [PropertyMapping] = [], encoding: TextEncoding = .unnamed)
+        throws(DocumentError)
+    {
+        try self.init(path, mappings, encoding) { ByteSource(bytes) }
     }
 
-    private init(_ path: String, _ mappings: [PropertyMapping], opening open: () throws -> ByteSource)
+    private init(
+        _ path: String, _ mappings: [PropertyMapping], _ encoding: TextEncoding, opening open: () throws -> ByteSource
+    )
         throws(DocumentError)
     {
         var content: Content
-        do { content = try Self.read(open()) } catch {
+        do { content = try Self.read(open(), encoding) } catch {
             throw DocumentError(key: path, problem: "\(error)", isFile: true)
         }
         guard !content.features.isEmpty else {
@@ -75,11 +80,11 @@ package struct CityFile: Sendable {
         var edition: Validity.Period?
     }
 
-    private static func read(_ source: ByteSource) throws -> Content {
+    private static func read(_ source: ByteSource, _ encoding: TextEncoding) throws -> Content {
         let head = try source.read(at: 0, length: 4)
-        if head == [0x50, 0x4B, 0x03, 0x04] { return try read(kmz: ZipArchive(source)) }
+        if head == [0x50, 0x4B, 0x03, 0x04] { return try read(kmz: ZipArchive(source), encoding) }
         if head.starts(with: [0x1F, 0x8B]) { throw FileProblem("it is compressed: unpack it with gunzip first") }
-        let text = try text(of: source, bytesMax: bytesMax)
+        let text = try encoding.decode(bytes(of: source, bytesMax: bytesMax))
         switch text.first(where: { $0 > 0x20 }) {
         case UInt8(ascii: "<"):
             var reader = KMLReader()
@@ -100,7 +105,7 @@ package struct CityFile: Sendable {
 
     private static let conversion = "convert it with ogr2ogr -f GeoJSON -t_srs EPSG:4326"
 
-    private static func read(kmz archive: ZipArchive) throws -> Content {
+    private static func read(kmz archive: ZipArchive, _ encoding: TextEncoding) throws -> Content {
         let paths = archive.paths.filter { $0.hasSuffix(".kml") && !$0.hasPrefix("__macosx/") }
         guard !paths.isEmpty else {
             throw FileProblem("the archive has no KML: unpack it, and if it holds a shapefile, \(conversion)")
@@ -108,22 +113,20 @@ package struct CityFile: Sendable {
         var reader = KMLReader(documents: Set(paths))
         var bytesLeft = bytesMax
         for path in paths {
-            let text = try text(of: archive.contents(of: path), bytesMax: bytesLeft)
+            let text = try encoding.decode(bytes(of: archive.contents(of: path), bytesMax: bytesLeft))
             bytesLeft -= text.count
             try reader.read(text)
         }
         return Content(features: reader.features)
     }
 
-    /// Converts UTF-16 and Windows-1252 to UTF-8, and drops a byte order mark.
-    private static func text(of source: some ChunkSource, bytesMax: Int) throws -> [UInt8] {
-        var decoder = TextDecoder()
+    private static func bytes(of source: some ChunkSource, bytesMax: Int) throws -> [UInt8] {
         var text: [UInt8] = []
         try source.scan(progress: { _ in }) { chunk in
-            text += decoder.decode(chunk)
+            text += chunk
             guard text.count > bytesMax else { return true }
             throw FileProblem("it has more than \(Self.bytesMax >> 20) MiB: cut it to the city, as with ogr2ogr -spat")
         }
-        return Array(TextDecoder.string(text[...]).utf8)
+        return text
     }
 }

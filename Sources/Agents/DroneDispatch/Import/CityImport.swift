@@ -30,6 +30,7 @@ package struct CityImport: Sendable {
     package let reports: [AirspaceReport]
     /// What the operator should check: guesses about the files, and weaknesses of the city.
     package let notes: [String]
+    private let nowMs: Int64
 
     /// Combines files. If none of them describes a city, their areas are added to `stored`.
     /// - Throws: an error that names the file and the features, unless every feature was used or accounted for.
@@ -37,7 +38,7 @@ package struct CityImport: Sendable {
         let files = CityFile.settled(files, hasRadius: options.radiusM != nil)
         let paths = files.map(\.path).joined(separator: ", ")
         func refusal(_ problem: String) -> DocumentError { DocumentError(key: paths, problem: problem, isFile: true) }
-        isNewCity = files.contains(where: \.isCity)
+        (isNewCity, nowMs) = (files.contains(where: \.isCity), options.nowMs)
         guard let base = isNewCity ? try CityGround(files).city(orRefusal: refusal) : stored else {
             throw refusal("there is no charge point; drones need one at least")
         }
@@ -85,10 +86,14 @@ package struct CityImport: Sendable {
             }
     }
 
-    /// The areas of an earlier city that reach into this one, and of whose name it has none.
+    /// The areas of an earlier city that reach into this one and have not ended, and in whose place it has none of their name.
     package func areasOpened(since earlier: City) -> [NoFlyArea] {
-        let names = Set(city.areas.map(\.name))
-        return earlier.areas.filter { !names.contains($0.name) && $0.clipped(to: city.bounds) != nil }
+        let namesakes = Dictionary(grouping: city.areas, by: \.name)
+        return earlier.publishedAreas.filter { area in
+            guard area.validity.nextActive(fromMs: nowMs) != nil, let bounds = area.clipped(to: city.bounds)?.bounds
+            else { return false }
+            return !namesakes[area.name, default: []].contains { $0.bounds?.intersects(bounds) == true }
+        }
     }
 
     /// Checks files of airspace where no city is known, so that every area counts as inside.

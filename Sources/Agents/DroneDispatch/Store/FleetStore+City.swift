@@ -82,9 +82,13 @@ extension FleetStore {
     }
 
     /// Replaces the city, even a damaged one, and keeps the closures.
-    package func change(city: City) async throws(FleetStoreError) {
+    /// - Parameter check: sees the city that is replaced, and throws to keep it.
+    package func change(city: City, check: (City) throws(FleetStoreError) -> Void = { _ in })
+        async throws(FleetStoreError)
+    {
         try await updateCity(isPublishing: true, replacingDamaged: true) { present throws(FleetStoreError) in
-            try checked(city, withClosuresOf: present)
+            try check(present)
+            return try checked(city, withClosuresOf: present)
         }
     }
 

@@ -81,8 +81,7 @@ extension FleetStore {
         _ demand: DeliveryDemand, terms: DeliveryTerms = DeliveryTerms(), idempotencyKey: String? = nil,
         storesRefusal: Bool = false, in known: City? = nil
     ) async throws(FleetStoreError) -> Placement {
-        let city = if let known { known } else { try await recentZones() }
-        let problems = OrderEntrance(city: city, rules: rules, nowMs: nowMs()).problems(of: demand, terms: terms)
+        let (city, problems) = try await check(demand, terms: terms, in: known)
         if let count = idempotencyKey?.utf8.count, !IdempotencyClaim.keyBytes.contains(count) {
             let problem = "has \(count) bytes, expected 1 to \(IdempotencyClaim.keyBytes.upperBound)"
             throw .invalid(problems + [FieldError(field: "Idempotency-Key", detail: problem)])
@@ -106,6 +105,15 @@ extension FleetStore {
         return (stored, stored.value.id == order.id)
     }
 
+    /// Checks an order against the recent city, and before refusing it against the stored one.
+    private func check(_ demand: DeliveryDemand, terms: DeliveryTerms, in known: City?) async throws(FleetStoreError)
+        -> (city: City, problems: [FieldError])
+    {
+        let city = if let known { known } else { try await recentZones() }
+        let problems = OrderEntrance(city: city, rules: rules, nowMs: nowMs()).problems(of: demand, terms: terms)
+        return problems.isEmpty || known != nil ? (city, problems) : try await check(demand, terms: terms, in: zones())
+    }
+
     /// Stores a refusal and throws it, so that an attempt which is still on its way cannot act once the city has changed. Returns if an
     /// order was placed under the key.
     private func refuse(_ content: OrderContent, for problems: [FieldError], at claim: Key)
@@ -117,6 +125,13 @@ extension FleetStore {
             return true
         }
         if isStored { throw .invalid(problems) }
+    }
+
+    /// The id of the delivery that was placed under an idempotency key; nil if there is none.
+    func deliveryID(placedUnder idempotencyKey: String) async throws(FleetStoreError) -> String? {
+        try await get(FleetNames.idempotency(idempotencyKey)).flatMap {
+            try? StoredJSON.decode(OrderRecord.self, from: $0.value, key: idempotencyKey).id
+        }
     }
 
     /// The order that was placed under an idempotency key. Throws if `content` was refused under it.
@@ -140,8 +155,7 @@ extension FleetStore {
     /// Stores a delivery made with ``makeDeliveryID()`` and publishes its order; storing it again changes nothing. Throws
     /// `invalid` for one that the city does not take.
     package func insert(_ delivery: Delivery) async throws(FleetStoreError) -> Versioned<Delivery> {
-        let entrance = OrderEntrance(city: try await recentZones(), rules: rules, nowMs: nowMs())
-        let problems = entrance.problems(of: DeliveryDemand(delivery), terms: delivery.terms)
+        let problems = try await check(DeliveryDemand(delivery), terms: delivery.terms, in: nil).problems
         guard problems.isEmpty else { throw .invalid(problems) }
         return try await insert(assumingAbsent: [delivery.key]) { _ in delivery }
     }
@@ -182,8 +196,10 @@ enum ReferenceIndex {
     /// Longer than an order can be scheduled ahead and a closed delivery is kept, together.
     static let lifetimeMs: UInt64 = 60 * 86_400_000
 
+    static let keyPrefix = "delivery_reference:"
+
     /// The start of the keys of a reference, up to the delivery's id.
     static func prefix(of reference: String) -> String {
-        "delivery_reference:\(Hex.text(Digests.sha256(Array(reference.lowercased().utf8)).prefix(16))):"
+        "\(keyPrefix)\(Hex.text(Digests.sha256(Array(reference.lowercased().utf8)).prefix(16))):"
     }
 }

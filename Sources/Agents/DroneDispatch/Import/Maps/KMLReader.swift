@@ -44,7 +44,7 @@ struct KMLReader {
         collect(in: open[0], inheriting: FeatureProperties())
     }
 
-    /// The declaration may name an encoding from which the text has been converted. Line numbers stay as they are.
+    /// Editors leave blank lines above the declaration, which XML forbids. Line numbers stay as they are.
     private static func withoutDeclaration(_ text: [UInt8]) -> [UInt8] {
         let start = text.prefix { $0 <= 0x20 }.count
         guard text[start...].starts(with: "<?xml ".utf8), let end = text.firstIndex(of: UInt8(ascii: ">")) else {

@@ -9,8 +9,8 @@ struct RestrictionReader {
     private let feature: GeoFeature
     private let defaultRadiusM: Double?
 
-    /// A smaller radius is probably in kilometres or degrees.
-    private static let bareRadiusMinM = 5.0
+    /// A smaller number may be kilometres, miles or degrees.
+    private static let bareRadiusMinM = 50.0
     /// How far below its nominal height a flight level lies in a deep low.
     private static let pressureSlackM = 500.0
 
@@ -115,8 +115,12 @@ struct RestrictionReader {
         guard let length = Length(entry, unit: properties[.radiusUnit] ?? (hasLimits ? nil : properties[.unit])),
             length.value > 0, length.value.isFinite
         else { throw FileProblem("its \(written) is not one clear length above 0: write it like 1500 or \"1.5 km\"") }
-        guard length.unitM != nil || length.value >= Self.bareRadiusMinM else {
-            throw FileProblem("its \(written) is too small for metres: add the unit, as in \"0.5 km\"")
+        // Leaflet's `_mRadius` is in metres.
+        guard length.unitM != nil || length.value >= Self.bareRadiusMinM || entry.key == "_mRadius" else {
+            let flags = ["radius_km", "radius_m"].map { "--property " + "\(entry.key.prefix(40))=\($0)".shellQuoted }
+            throw FileProblem(
+                "its \(written) may be kilometres or metres: add the unit, as in \"5 km\", or give \(flags[0]) or \(flags[1])"
+            )
         }
         if length.unitM == 1, properties.text(.unit)?.lowercased() == "ft" {
             notes.append("its radius is read in metres, although its heights are in feet")

@@ -74,7 +74,7 @@ package struct OrderFile: Sendable {
         _ source: ByteSource, _ path: String, _ options: OrderFileOptions, _ progress: ByteSource.Progress
     ) throws {
         self.path = path
-        let rows = try Self.rows(of: source, options: options)
+        let rows = try Self.rows(of: options.encoding.decode(source), options: options)
         let header = OrderColumns.header(in: try rows.head(), options: options)?.place
         table = try Table(rows, marks: options.decimal, header: header, progress: progress)
         layout = try TripTable(table).map(Layout.trips) ?? .orders(OrderTable(table, options: options))
@@ -200,5 +200,22 @@ package struct OrderFile: Sendable {
             let names = (found.isEmpty ? all : found).prefix(20).map(\.name.quoted).joined(separator: ", ")
             throw FileProblem("has the sheets \(names): name the one with the orders with \(options.flag(.sheet))")
         }
+    }
+}
+
+extension OrderFile.Contents<OrderFile.Order> {
+    /// Makes the rows invalid that would duplicate a delivery; see ``FleetStore/deliveriesDuplicated(by:)``.
+    mutating func refuse(duplicates: [Int: Delivery]) {
+        for (line, delivery) in duplicates.sorted(by: { $0.key < $1.key }) {
+            let remedy =
+                delivery.status.isClosed
+                ? "remove the row" : "cancel that with `stormo deliveries cancel \(delivery.id)`"
+            complain(
+                line: line,
+                "its reference \((delivery.terms.reference ?? "").quoted) has the delivery \(delivery.id) (\(delivery.status.rawValue)), "
+                    + "which is not from a row of this file: if the row corrects it, \(remedy); if it is another parcel, give --more-parcels"
+            )
+        }
+        orders.removeAll { duplicates[$0.line] != nil }
     }
 }

@@ -10,7 +10,7 @@ package struct OrderFileOptions: Sendable {
     /// The flags of `stormo deliveries import`. Those of `order-gen` have the prefix `replay-`.
     package enum Name: String, CaseIterable, Sendable {
         case timeZone = "time-zone"
-        case dates, decimal, sheet, columns, priorities, weight, origin
+        case dates, decimal, sheet, columns, priorities, weight, origin, encoding
 
         var help: String {
             switch self {
@@ -24,6 +24,7 @@ package struct OrderFileOptions: Sendable {
             case .priorities: "The order file's own priorities, as in 1=urgent,2=high,3=normal."
             case .weight: "Weight in kg of the orders for which the order file gives none."
             case .origin: "Origin of the orders for which the order file gives none, as in 41.9,12.48."
+            case .encoding: TextEncoding.help
             }
         }
     }
@@ -33,6 +34,7 @@ package struct OrderFileOptions: Sendable {
     private(set) var dateOrder: DateText.Order?
     private(set) var decimal: NumberText.Marks?
     private(set) var sheet: String?
+    private(set) var encoding = TextEncoding.unnamed
     private(set) var weightKg: Double?
     private(set) var origin: GeoPoint?
     /// The text after `=`: `NAME`, `NAME:UNIT`, `NAME+NAME` or `none`.
@@ -54,6 +56,7 @@ package struct OrderFileOptions: Sendable {
             return value
         }
         sheet = given[.sheet]
+        encoding = try TextEncoding(given[.encoding], flag: flag(.encoding))
         zone = try given[.timeZone].map { try ZoneFile.zone(named: $0) }
         let orders: [String: DateText.Order] = ["day-first": .dayFirst, "month-first": .monthFirst]
         dateOrder = try parse(.dates, "day-first or month-first") { orders[$0] }
