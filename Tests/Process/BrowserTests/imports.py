@@ -185,14 +185,14 @@ def check_page(width, floor):
         # 03/11 may be in November or in March.
         rows = table(kw=2, days=1, time_format="%d/%m/%Y %H:%M").splitlines(keepends=True)[:-1]
         drop("<b>november.csv", "".join(rows))
-        expect("the field that is asked for", lambda: browser.evaluate("document.activeElement.name"), "floor")
-        check("whether the page names a flag", "--" in text(), False)
-        browser.evaluate(f"window.confirm = () => true; document.activeElement.value = {floor}")
-        browser.evaluate("document.activeElement.dispatchEvent(new Event('change', {bubbles: true}))")
         press("November")
         expect("whether the page asks for the zone", lambda: "times are local" in text(), True)
         check("an unanswered import", browser.evaluate("document.querySelector('.import .primary').checkVisibility()"), False)
         press("UTC")
+        expect("the field that is asked for", lambda: browser.evaluate("document.activeElement.name"), "floor")
+        check("whether the page names a flag", "--" in text(), False)
+        browser.evaluate(f"window.confirm = () => true; document.activeElement.value = {floor}")
+        browser.evaluate("document.activeElement.dispatchEvent(new Event('change', {bubbles: true}))")
         press("Import")
         expect("the days of a dropped file", lambda: days(floor), [46, None])
         expect_listed("<b>november.csv")
