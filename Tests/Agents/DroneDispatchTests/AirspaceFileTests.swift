@@ -235,6 +235,22 @@ struct AirspaceFileTests {
         #expect(try Map.load(Map.city(), prison, other).areasOpened(since: both.city).isEmpty)
     }
 
+    @Test func `a namesake that is smaller, higher, later or shorter opens the area, and a larger one does not`() throws
+    {
+        func load(_ more: String = "", half: Double = 400) throws -> CityImport {
+            try Map.load(Map.city(), Map.collection(Map.feature(#""name":"Prison""# + more, Map.square(half))))
+        }
+        let whole = try load()
+        let parts = try [
+            load(half: 100), load(#","lower":"60 m AGL""#), load(#","upper":"90 m AGL""#),
+            load(#","start":"2090-01-01T00:00:00Z""#), load(#","end":"2090-01-01T00:00:00Z""#),
+        ]
+        for part in parts {
+            #expect(part.areasOpened(since: whole.city).map(\.name) == ["Prison"])
+            #expect(whole.areasOpened(since: part.city).isEmpty && part.areasOpened(since: part.city).isEmpty)
+        }
+    }
+
     @Test func `a national file is clipped to the bounds`() throws {
         let areas = (0..<5_000).map {
             Map.feature(#""radius":50"#, Map.point(Double($0 % 100) * 1_500, Double($0 / 100) * 9_000))

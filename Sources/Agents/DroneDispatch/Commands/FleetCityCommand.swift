@@ -109,9 +109,10 @@ struct FleetCityCommand: AsyncParsableCommand {
         }
         let result = try CityImport(read, stored: base, options: options)
         let opened = stored.map(result.areasOpened) ?? []
-        var notes = opened.isEmpty ? [] : ["these files remove \(Self.names(of: opened))"]
+        var notes = opened.isEmpty ? [] : ["these files remove or reduce \(Self.names(of: opened))"]
         guard opened.isEmpty || replace else {
-            let problem = "would remove \(Self.names(of: opened)); give their files too, or --replace to open them"
+            let problem =
+                "would remove or reduce \(Self.names(of: opened)); give their files too, or --replace to open them"
             throw DocumentError(key: files.joined(separator: ", "), problem: problem, isFile: true)
         }
         guard !check else { return (result, notes) }

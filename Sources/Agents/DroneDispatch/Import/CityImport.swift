@@ -86,13 +86,14 @@ package struct CityImport: Sendable {
             }
     }
 
-    /// The areas of an earlier city that reach into this one and have not ended, and in whose place it has none of their name.
+    /// The areas of an earlier city that reach into this one and have not ended, and that none of their name covers.
     package func areasOpened(since earlier: City) -> [NoFlyArea] {
         let namesakes = Dictionary(grouping: city.areas, by: \.name)
         return earlier.publishedAreas.filter { area in
-            guard area.validity.nextActive(fromMs: nowMs) != nil, let bounds = area.clipped(to: city.bounds)?.bounds
-            else { return false }
-            return !namesakes[area.name, default: []].contains { $0.bounds?.intersects(bounds) == true }
+            guard let startMs = area.validity.nextActive(fromMs: nowMs), let part = area.clipped(to: city.bounds) else {
+                return false
+            }
+            return !namesakes[area.name, default: []].contains { $0.covers(part, fromMs: startMs) }
         }
     }
 
