@@ -72,6 +72,16 @@ def read_queues(gateway):
     return {name: {field: value for field, value in queue.items() if "_age_" not in field} for name, queue in queues.items()}
 
 
+def choose_missing_zone(gateway, stored):
+    """Takes the upgrade step for a building without a zone, and returns the keys that this adds."""
+    if gateway.get("/admin/time-zone")["name"] is not None:
+        return set()
+    [meter] = gateway.get(f"/building/report?floor={IMPORTED_FLOOR}&{stored['day']}")["nodes"]
+    assert meter.get("cost") is None, "the tariff has a band, and nobody has chosen a zone"
+    gateway.call("PUT", "/admin/time-zone", {"name": "UTC"})
+    return {"energy:time-zone"}
+
+
 def require_work_goes_on(gateway, stored):
     """Uses the stored grants, receipt, jobs, closure, tariff and import."""
     statuses = [gateway.attempt("PUT", f"/kv/{key}", {"value": 1}, stored["token"])[0] for key in ("granted/a", "other")]
@@ -88,9 +98,6 @@ def require_work_goes_on(gateway, stored):
     assert "Fire" in str(route), f"a route into the closure answers {status} {route}"
 
     report = f"/building/report?floor={IMPORTED_FLOOR}&{stored['day']}"
-    if gateway.get("/admin/time-zone")["name"] is None:
-        assert gateway.get(report)["nodes"][0].get("cost") is None, "the tariff has a band, and nobody has chosen a zone"
-        gateway.call("PUT", "/admin/time-zone", {"name": "UTC"})
     [meter] = gateway.get(report)["nodes"]
     # Six hours are in the night's band, at half the price.
     assert (meter["kwh"], meter["cost"]["total"]) == (24 * HOURLY_KWH, (18 + 6 / 2) * HOURLY_KWH * PRICE), meter

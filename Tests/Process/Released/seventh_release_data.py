@@ -94,7 +94,8 @@ def require_ids_resume(gateway, ids):
 
     def is_current(event):
         assert event["event"] != "reset"
-        known[event["data"]["key"]] = event["data"]["value"]
+        if event["event"] != "position":
+            known[event["data"]["key"]] = event["data"]["value"]
         return known == {"watched/kept": "before", "watched/changed": "after", "watched/deleted": None}
 
     read_events(gateway, f"/watch?prefix=watched/&last_event_id={ids['watch']}", is_current)

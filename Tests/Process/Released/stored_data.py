@@ -215,11 +215,12 @@ def main(way, binary, fixture):
             fourth_release_data.expect_lead_of_backup(expected, stored["fourth"], is_salvaged=way == "salvage")
         if "batched" in stored.get("fourth", {}):
             fourth_release_data.expect_readings_as_keys(gateway, read_keys, expected, stored["fourth"])
+        added = later_data.choose_missing_zone(gateway, stored["later"]) if "later" in stored else set()
         found = snapshot(programs, gateway, seeds, stored["accounts"], expected["applications"])
         if way != "open":
             accept_rewritten_keys(expected, found)
         problems = list(differences(expected, found, drift_seconds=120 if "fourth" in stored else 0))
-        problems += [f"/keys/{key}: unexpected" for key in found["keys"].keys() - expected["keys"].keys()]
+        problems += [f"/keys/{key}: unexpected" for key in found["keys"].keys() - expected["keys"].keys() - added]
         problems += ["/topics/deleted: unexpected"] if "deleted" in found["topics"] else []
         assert not problems, "\n".join([f"{len(problems)} differences:", *problems[:40]])
         # A backup has no locks.
