@@ -12,10 +12,11 @@ import Testing
         "exported":"BwCBoNLAp2eBurcDgbq3A4G6twOBurcDgbq3A4G6twMBAQELAQsVCwABAQEBAQEB","power":"AAAA"}
         """
 
-    @Test(arguments: [
-        (#"{"gaps":[],\#(samples),"version":1}"#, 0.0),
-        (#"{"exportedGaps":[[1774836000000,1774839600000]],"gaps":[],\#(samples),"version":2}"#, nil),
-    ] as [(String, Double?)])
+    @Test(
+        arguments: [
+            (#"{"gaps":[],\#(samples),"version":1}"#, 0.0),
+            (#"{"exportedGaps":[[1774836000000,1774839600000]],"gaps":[],\#(samples),"version":2}"#, nil),
+        ] as [(String, Double?)])
     func `each version opens whole`(stored: String, thirdHourKwh: Double?) throws {
         let month = try ImportMonth(storedBytes: Array(stored.utf8))
         let file = MeterSources.File(month.samples, isSummed: true, gaps: month.gaps, exportedGaps: month.exportedGaps)

@@ -42,6 +42,34 @@ struct MeterFileOfferTests {
             "\(ends)")
     }
 
+    private func hours(_ header: String, separator: String = ",", cell: (Int) -> String) -> String {
+        "Start\(separator)\(header)\n"
+            + (0..<48).map { "2025-01-\(13 + $0 / 24) \($0 % 24):00\(separator)\(cell($0))\n" }.joined()
+    }
+
+    @Test func `a few days of usage that rise slowly may be a register`() {
+        let days = "Date,Daily usage (kWh)\n2025-01-13,2400\n2025-01-14,2405\n2025-01-15,2411\n"
+        #expect(Set(outcomes(days).map(\.kwh)) == [11, 7_216])
+    }
+
+    @Test(arguments: [(";", "2,500", "3,500"), (",", "2.500", "3.500"), (",", #""2,500""#, #""3,500""#)])
+    func `watt-hours with three digits after their mark may be thousands`(separator: String, even: String, odd: String)
+    {
+        let text = hours("Consumption (Wh)", separator: separator) { $0 % 2 == 0 ? even : odd }
+        #expect(outcomes(text).map { ($0.kwh * 1_000).rounded() }.sorted() == [144, 144_000])
+    }
+
+    @Test func `a negative value far beyond all others is no export`() throws {
+        func file(_ lowest: String) -> String {
+            hours("Consumption (kWh)") { $0 == 9 ? lowest : $0 == 12 ? "-0.5" : "\($0 % 3).5" }
+        }
+        for code in ["-9999", "-999.9"] {
+            let refusal = #expect(throws: MeterFileRefusal.self) { try MeterFiles.read(file(code)) }
+            #expect(refusal?.reason.hasPrefix("line 11: \(code)") == true)
+        }
+        #expect(try MeterFiles.read(file("-40")).summary.floors[0].exportedKwh == 40.5)
+    }
+
     @Test func `a column that is named without a unit is refused`() {
         let text = twoHomes((0..<48).map { [400 + $0 % 2 * 200, $0 % 5] }) { "\($0)" }
         #expect(MeterFiles.refusal(text, ["usage": "Cottage"]).contains("--unit Wh (about 24.0 kWh)"))

@@ -63,6 +63,8 @@ package struct MeterFileRefusal: Error, Equatable, Sendable, CustomStringConvert
             do {
                 choice.meaning += (choice.meaning.isEmpty ? "about " : ", about ") + (try totals(after: [choice]))
             } catch let next as Self {
+                // No total can be named without the floor, so that is asked for first.
+                if next == .withoutFloor { return next }
                 guard !next.choices.isEmpty else {
                     deadEnd = deadEnd ?? next.reason
                     continue

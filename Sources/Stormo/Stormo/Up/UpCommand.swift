@@ -134,7 +134,7 @@ struct UpCommand: AsyncParsableCommand, ServiceCommand {
         guard try settings.value(UpSettings.apps).contains(application.name) else { return nil }
         guard let name = zone.name else {
             return
-                "  zone      none from this host; --time-zone or the page of \(application.name) sets that of its days and prices"
+                "  zone      as set on the page of \(application.name), for its days and prices; this host and --time-zone give none"
         }
         return "  zone      \(name), for the days and prices of \(application.name); --time-zone changes it"
     }

@@ -305,20 +305,16 @@ struct TableRecorder {
                     column: times.slots == nil ? table.uniqueName(of: values.column) : nil,
                     labels: labels + [block?.name].compactMap(\.self),
                     meter: meter, meaning: meaning, flag: values.flag,
-                    unclearNumber: unclearNumber(in: values.column),
-                    assumedNumber: table.separator == UInt8(ascii: ";")
-                        ? values.column.verdict.unclearExample.flatMap { $0.contains(",") ? $0 : nil } : nil))
+                    unclearNumber: values.column.verdict.unclearExample.map { ($0, hasUsualMark($0)) }))
         }
         groupsByLabels[key] = groups.count
         groups.append(Group(channels: channels))
         return groups.count - 1
     }
 
-    /// A comma between semicolons, and a point between commas, is nearly always the decimal mark, and no reason to refuse a file.
-    private func unclearNumber(in column: TableColumn) -> String? {
-        guard let example = column.verdict.unclearExample else { return nil }
-        return table.separator == UInt8(ascii: example.contains(",") ? ";" : ",")
-            || table.separator == nil && !example.contains(",") ? nil : example
+    private func hasUsualMark(_ number: String) -> Bool {
+        number.contains(",")
+            ? table.separator == UInt8(ascii: ";") : [nil, UInt8(ascii: ",")].contains(table.separator)
     }
 
     private mutating func finish() throws -> Recording {
@@ -327,7 +323,9 @@ struct TableRecorder {
         }
         if let first = recording.findings.firstSkipped, 2 * recording.findings.skipped > table.rowCount {
             throw MeterFileRefusal(
-                "\(recording.findings.skipped) of \(table.rowCount) rows cannot be read, such as \(first)")
+                "\(recording.findings.skipped) of \(table.rowCount) rows cannot be read, such as \(first)",
+                recording.channels.compactMap(\.unclearNumber).first { !$0.hasUsualMark }
+                    .map { MeterFileRefusal.Choice.decimalMarks(of: $0.text) } ?? [])
         }
         if let first = footer.first {
             recording.findings.understood.append(

@@ -31,10 +31,11 @@ struct Candidate {
 
     /// Whether the values look like a register only because they rise, as those of a month that gets colder do.
     ///
-    /// No load rises from interval to interval by so little as a register does, through all hours of a day, or through 48 parts of one.
+    /// No load rises through all hours of a day, or through 48 parts of one. Nor does it rise by so little as a register does,
+    /// except by chance in a few days.
     var mayBeRisingUsage: Bool {
         energyForm == .register && !meaning.isFormDefined && [nil, .usage].contains(meaning.form)
-            && traits.relativeChange >= 0.005
+            && (traits.relativeChange >= 0.005 || meaning.form == .usage && traits.isDaily && traits.count < 12)
             && (traits.isDaily || traits.count < 48 && traits.coveredMs(as: .register) < 23 * 3_600_000)
     }
 

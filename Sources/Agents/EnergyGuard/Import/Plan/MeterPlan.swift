@@ -78,11 +78,17 @@ struct MeterPlan: Sendable {
         }
         conversion.isSigned =
             (hasIntervals || form == .instantPower) && !roles.isExportOnly && roles.main.contains { $0.traits.isSigned }
+        for part in roles.main where conversion.isSigned {
+            guard let point = part.traits.negativeOutlier else { continue }
+            throw MeterFileRefusal(
+                "line \(point.line): \(point.value) in \(part.name) would be export, but is so much larger than all other values "
+                    + "that it may be an error code: empty such cells")
+        }
         if let first = roles.main.first, !roles.isExportOnly, first.channel.flag == nil, first.traits.positives == 0,
             first.traits.isSigned
         {
             throw MeterFileRefusal(
-                "all values of \(first.name) are negative, so they may be either consumption or export",
+                "all values of \(first.name) are negative: if they are consumption and no export, remove their signs",
                 first.channel.column.map { [.init(.export, $0, "")] } ?? [])
         }
         let exported = roles.energy.isEmpty ? roles.exportedPower : roles.exportedEnergy

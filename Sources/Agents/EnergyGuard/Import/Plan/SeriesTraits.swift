@@ -42,6 +42,9 @@ struct SeriesTraits {
     /// Unlike `falls`, this includes the rows that share a time.
     private var fallsBetweenRows = 0
     private var firstNegative: Double?
+    private var lowest: SeriesPoint?
+    /// The largest magnitude of the values that differ from `lowest`.
+    private var otherMagnitude = 0.0
     // Zeros and negative values, which registers show as faults, are left out of these.
     private var rises = 0
     private var falls = 0
@@ -100,6 +103,11 @@ struct SeriesTraits {
     /// Whether a row stands for a day or more.
     var isDaily: Bool { lengthsMs.min() ?? stepMs ?? 0 >= 23 * 3_600_000 }
 
+    /// The first negative value that is over a hundred times as large as all others, as an error code such as -999.9 is.
+    var negativeOutlier: SeriesPoint? {
+        lowest.flatMap { otherMagnitude > 0 && -$0.value > 100 * otherMagnitude ? $0 : nil }
+    }
+
     var neverFalls: Bool { falls == 0 && rises > 0 }
 
     /// Whether this is one register whose times have lost their seconds. The rows of two registers would fall in every minute.
@@ -147,6 +155,11 @@ struct SeriesTraits {
         if Self.roundedUp(point.ms) != point.ms { lastMoments += 1 }
         if let lengthMs = point.lengthMs, lengthsMs.count < 8 { lengthsMs.insert(lengthMs) }
         if point.value > 0 { (positives, positiveSum) = (positives + 1, positiveSum + point.value) }
+        if point.value < lowest?.value ?? 0 {
+            (otherMagnitude, lowest) = (max(otherMagnitude, -(lowest?.value ?? 0)), point)
+        } else if point.value != lowest?.value {
+            otherMagnitude = max(otherMagnitude, abs(point.value))
+        }
         if point.value < 0 {
             negatives += 1
             isSigned = isSigned || point.value != firstNegative ?? point.value || point.value != point.value.rounded()

@@ -113,17 +113,16 @@ struct UnitRule {
     }
 
     private func check(_ candidate: Candidate, findings: inout Findings) throws(MeterFileRefusal) {
-        if let example = candidate.channel.unclearNumber ?? candidate.channel.assumedNumber,
-            candidate.meaning.mayBeLoad
-        {
-            let marks = example.contains(",") ? ["comma", "point"] : ["point", "comma"]
-            let doubt = "nothing shows whether \(example) in \(candidate.name) has a decimal \(marks[0])"
-            guard candidate.channel.unclearNumber == nil else {
-                let meanings = ["it has a fraction", "it is \(example.filter(\.isNumber))"]
-                throw MeterFileRefusal(doubt, zip(marks, meanings).map { .init(.decimal, $0, $1) })
+        if let (example, hasUsualMark) = candidate.channel.unclearNumber, candidate.meaning.mayBeLoad {
+            let choices = MeterFileRefusal.Choice.decimalMarks(of: example)
+            let doubt = "nothing shows whether \(example) in \(candidate.name) has a decimal \(choices[0].value)"
+            // Thousands of watts are as likely as thousandths.
+            guard hasUsualMark, ![.watt, .wattHour].contains(candidate.statedUnit ?? options.unit) else {
+                throw MeterFileRefusal(doubt, choices)
             }
-            findings.warnings.append(
-                "It is assumed, but \(doubt): give --decimal \(marks[1]) if it separates thousands.")
+            if example.contains(",") {
+                findings.warnings.append("It is assumed, but \(doubt): give --decimal point if it separates thousands.")
+            }
         }
         guard let flag = candidate.channel.flag, let written = candidate.meaning.unit, flag.name != .export else {
             return
@@ -145,5 +144,13 @@ struct UnitRule {
         throw MeterFileRefusal(
             "\(candidate.name) is in \(written.symbol), but --\(flag.name.rawValue) says \(given.symbol): leave out the unit"
         )
+    }
+}
+
+extension MeterFileRefusal.Choice {
+    /// The two meanings of a number such as `1,190`, first that with a fraction.
+    static func decimalMarks(of number: String) -> [Self] {
+        let marks = number.contains(",") ? ["comma", "point"] : ["point", "comma"]
+        return zip(marks, ["it has a fraction", "it is \(number.filter(\.isNumber))"]).map { .init(.decimal, $0, $1) }
     }
 }

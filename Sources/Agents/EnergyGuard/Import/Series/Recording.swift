@@ -12,10 +12,8 @@ struct Channel: Sendable {
     var meaning: ChannelMeaning
     /// The flag that names its column, and the unit given there.
     var flag: (name: MeterFileOptions.Name, unit: MeterUnit?)?
-    /// A number whose decimal mark is in doubt.
-    var unclearNumber: String?
-    /// A number such as `1,190` between semicolons: its comma is taken as decimal, with a warning.
-    var assumedNumber: String?
+    /// A number whose decimal mark is in doubt. A comma between semicolons, and a point between commas, are the usual decimal marks.
+    var unclearNumber: (text: String, hasUsualMark: Bool)?
     /// The cells without a number, and the first of them. One with a text such as `n/a` goes before an empty one.
     var blanks: (count: Int, line: Int, text: String)?
 
