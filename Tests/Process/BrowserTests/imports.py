@@ -220,7 +220,7 @@ def check_zone_page():
     panel = "document.querySelector('[data-panel=zone]')"
     with Browser(width=1_280) as browser:
         browser.open(f"{URL}/dashboard/energy?view=setup")
-        expect("whether the lack of a zone is shown", lambda: "None is set" in browser.evaluate(f"{panel}.innerText"), True)
+        expect("whether the lack of a zone is shown", lambda: "None is set" in browser.evaluate(f"{panel}?.innerText ?? ''"), True)
         for directory in SCREENSHOTS:
             browser.screenshot(f"{directory}/setup.png", whole_page=True)
 
