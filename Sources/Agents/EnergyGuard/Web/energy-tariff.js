@@ -2,7 +2,6 @@
 
 import { el } from "./dom.js";
 import { action, labelled, mountEditor, readNumber } from "./energy-editor.js";
-import { getBuilding } from "./energy-figures.js";
 
 const prices = {
     price: "Price per kWh",
@@ -23,11 +22,6 @@ const otherNames = { currency: "Currency", valid_from: "Valid from", valid_to: "
 export function mount(element) {
     /** The newest period comes first. */
     const periods = el("div", { class: "bands" });
-    const zone = el("p", { class: "muted" });
-    async function showZone() {
-        const { time_zone: name } = await getBuilding("");
-        zone.textContent = `Dates and time bands are in ${name}. The setting energy.time-zone changes that.`;
-    }
     function addPeriod() {
         const { tariff } = periods.firstElementChild ?? {};
         for (const node of periods.children) node.open = false;
@@ -40,7 +34,6 @@ export function mount(element) {
             const title = (
                 tariff,
             ) => (tariff.valid_from ? `From ${tariff.valid_from}` : earlier.length > 0 ? "From the beginning" : "All dates");
-            showZone().catch(() => zone.textContent = "The building's time zone could not be read.");
             periods.replaceChildren(
                 ...[newest, ...earlier.toReversed()].map((tariff, index) => periodFields(tariff, title(tariff), index === 0)),
             );
@@ -52,7 +45,6 @@ export function mount(element) {
                     action("add a period", addPeriod, "link"),
                     ".",
                 ),
-                zone,
                 periods,
             ];
         },

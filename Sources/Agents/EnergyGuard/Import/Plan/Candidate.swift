@@ -34,8 +34,10 @@ struct Candidate {
     /// No load rises through all hours of a day, or through 48 parts of one. Nor does it rise by so little as a register does,
     /// except by chance in a few days.
     var mayBeRisingUsage: Bool {
-        energyForm == .register && !meaning.isFormDefined && [nil, .usage].contains(meaning.form)
-            && (traits.relativeChange >= 0.005 || meaning.form == .usage && traits.isDaily && traits.count < 12)
+        // A counter of each day, read once a day, is that day's usage.
+        let saysUsage = meaning.form == .usage || meaning.form == .dailyCounter && traits.isDaily
+        return energyForm == .register && !meaning.isFormDefined && (saysUsage || meaning.form == nil)
+            && (traits.relativeChange >= 0.005 || saysUsage && traits.isDaily && traits.count < 12)
             && (traits.isDaily || traits.count < 48 && traits.coveredMs(as: .register) < 23 * 3_600_000)
     }
 
