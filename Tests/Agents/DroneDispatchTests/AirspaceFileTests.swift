@@ -242,7 +242,7 @@ struct AirspaceFileTests {
         }
         let whole = try load()
         let parts = try [
-            load(half: 100), load(#","lower":"60 m AGL""#), load(#","upper":"90 m AGL""#),
+            load(half: 100), load(#","lower":"60 m AGL""#), load(#","lower":"0 m AGL","upper":"90 m AGL""#),
             load(#","start":"2090-01-01T00:00:00Z""#), load(#","end":"2090-01-01T00:00:00Z""#),
         ]
         for part in parts {
