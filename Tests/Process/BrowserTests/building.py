@@ -113,7 +113,7 @@ def check_corrections():
     expect("whether the form is locked", lambda: on("[data-panel=corrections] fieldset", "disabled"), False)
     for name, text in [("floor", OFFICE), ("kind", "factor"), ("factor", "2"), ("valid_from", "2999-01-01T00:00")]:
         enter(f"[data-panel=corrections] [name={name}]", text)
-    save("corrections", "From (empty: always): is in the future; only the past can be corrected.")
+    save("corrections", "From (empty: always): is in the future, or the clocks skipped it; only the past can be corrected.")
     enter("[data-panel=corrections] [name=valid_from]", "2024-03-31T00:00")
     save("corrections", "Corrected.")
     expect("the corrected energy", lambda: office()["kwh"], 6 * 24 + 12 * 23)

@@ -29,10 +29,11 @@ TIERS = {
 # The dashboards are drawn in software, while the simulators run at sixty times their speed.
 # Ten thousand watches must resume within ten seconds. Views rightly blame a node that gets no CPU time, and so does `doctor` in Sites.
 # A detector must publish twelve thousand alerts within ninety seconds.
+# The import's page is drawn in software too, and its script must end within 150 seconds.
 # A restart of everything must pause calls for at most five seconds.
 ALONE = (
     "Outages/", "Views/", "Sites/", "Upgrade/sites", "Upgrade/views", "Streams/watches", "RetrySweep/whole", "PackageTests", "DashboardTests",
-    "EnergyTests", "Restart", "Upgrade/programs", "Upgrade/installer", "Upgrade/soak",
+    "EnergyTests", "ImportTests", "Restart", "Upgrade/programs", "Upgrade/installer", "Upgrade/soak",
 )
 
 
