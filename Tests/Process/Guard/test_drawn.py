@@ -29,8 +29,8 @@ SHAPES = {
     "orphan": '(timeout 1h bash "$1" &); sleep 12',
     "left behind": 'timeout 1h bash "$1" & until [ -e ready ]; do sleep 0.05; done',
 }
-# The process is a daemon only once `setsid`, its parent, has exited.
-DAEMON = "setsid --fork sh -c 'echo $$ > daemon; exec sleep 300' 9>&-; echo > detached; until [ -s daemon ]; do sleep 0.05; done"
+# The process is a daemon only once `setsid`, its parent, has exited. `cat` also ends if a signal has killed it before that.
+DAEMON = "setsid --fork sh -c 'echo $$ > daemon; exec sleep 300 > /dev/null' 9>&- | cat; echo > detached"
 SIGNALS = {
     "stormo": [signal.SIGTERM, signal.SIGINT, signal.SIGHUP, signal.SIGKILL, signal.SIGSTOP],
     "group of stormo": [signal.SIGTERM, signal.SIGINT, signal.SIGKILL],
