@@ -251,6 +251,35 @@ struct AirspaceFileTests {
         }
     }
 
+    @Test func `a namesake in the same rectangle opens the area if it lacks a corner, or has a hole`() throws {
+        func load(_ rings: [GeoPoint]...) throws -> CityImport {
+            let polygon = #"{"type":"Polygon","coordinates":[\#(rings.map(Map.ring).joined(separator: ","))]}"#
+            return try Map.load(Map.city(), Map.collection(Map.feature(#""name":"Prison""#, polygon)))
+        }
+        let square = Map.corners(400)
+        let whole = try load(square)
+        for part in try [load(square[..<3] + [square[0]]), load(square, Map.corners(100))] {
+            #expect(part.areasOpened(since: whole.city).count == 1 && whole.areasOpened(since: part.city).isEmpty)
+        }
+        #expect(try load(square.reversed()).areasOpened(since: whole.city).isEmpty)
+    }
+
+    @Test func `a city that shrinks and grows again does not open an area`() throws {
+        func city(_ half: Double) -> String {
+            Map.collection(
+                Map.feature(#""kind":"bounds""#, Map.square(half)), Map.feature(#""kind":"zone""#, Map.square(500)),
+                Map.feature(#""kind":"charge_point""#, Map.point()))
+        }
+        let prison = Map.collection(Map.feature(#""name":"Prison""#, Map.square(east: 4_000)))
+        let large = try Map.load(city(5_000), prison).city
+        let small = try Map.load(city(1_000), stored: large)
+        #expect(small.areasOpened(since: large).isEmpty)
+        #expect(try Map.load(city(5_000), stored: small.city).areasOpened(since: small.city).map(\.name) == ["Prison"])
+        let grown = try Map.load(city(5_000), prison, stored: small.city)
+        #expect(grown.areasOpened(since: small.city).isEmpty && grown.city.areas.count == 1)
+        #expect(try Map.load(city(1_000), stored: large) { $0.replacesAreas = true }.city.areas.isEmpty)
+    }
+
     @Test func `a national file is clipped to the bounds`() throws {
         let areas = (0..<5_000).map {
             Map.feature(#""radius":50"#, Map.point(Double($0 % 100) * 1_500, Double($0 / 100) * 9_000))

@@ -105,6 +105,12 @@ def check_corrected_rows(programs, gateway):
     assert place(("B", 45.035)).returncode == 0 and place(("A", 45.04), flags=["--more-parcels"]).returncode == 0
     assert (statuses(gateway, "A"), statuses(gateway, "B")) == (["pending"] * 4, ["cancelled", "pending"])
 
+    assert place(("00123", 45.02), ("45", 45.02)).returncode == 0 and place(("00123", 45.02), ("45", 45.02)).returncode == 0
+    for saved_again in ("123", "0123", "045"):
+        assert "--more-parcels" in place((saved_again, 45.02)).stderr and not statuses(gateway, saved_again)
+    assert place(("1230", 45.02), ("00123", 45.02), ("123", 45.03)).returncode == 0, "a file may have both"
+    assert statuses(gateway, "00123") == statuses(gateway, "123") == ["pending"]
+
     polish = (programs.folder / write_orders(programs, 9, ("Łódź", 45.02))).read_text().encode("cp1250")
     assert "line 2 is not UTF-8" in programs.attempt("deliveries", "import", write(programs, "orders.csv", polish)).stderr
     assert "Łódź" in programs.output("deliveries", "import", "orders.csv", "--encoding", "windows-1250")

@@ -104,6 +104,7 @@ struct FleetCityCommand: AsyncParsableCommand {
         }
         let base = replace && !read.contains(where: \.isCity) ? stored?.with(areas: [], atMs: options.nowMs) : stored
         var options = options
+        options.replacesAreas = replace
         if options.rules.highestGroundM == nil, !read.contains(where: \.isCity) {
             options.rules.highestGroundM = stored?.airspace.rules.highestGroundM
         }

@@ -82,7 +82,7 @@ package struct CityFile: Sendable {
 
     private static func read(_ source: ByteSource, _ encoding: TextEncoding) throws -> Content {
         let head = try source.read(at: 0, length: 4)
-        if head == [0x50, 0x4B, 0x03, 0x04] { return try read(kmz: ZipArchive(source), encoding) }
+        if head == FileFormat.zipSignature { return try read(kmz: ZipArchive(source), encoding) }
         if head.starts(with: [0x1F, 0x8B]) { throw FileProblem("it is compressed: unpack it with gunzip first") }
         let text = try encoding.decode(bytes(of: source, bytesMax: bytesMax))
         switch text.first(where: { $0 > 0x20 }) {

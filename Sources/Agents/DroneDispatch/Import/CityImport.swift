@@ -14,6 +14,8 @@ package struct CityImport: Sendable {
         package var radiusM: Double?
         /// The ids, names or numbers (`#7`) of restrictions that the operator is exempt from.
         package var exceptions: [String] = []
+        /// Whether a new city also drops the stored areas that lie outside it.
+        package var replacesAreas = false
 
         package init(rules: AirspaceRules = AirspaceRules(), nowMs: Int64) {
             self.rules = rules
@@ -49,8 +51,12 @@ package struct CityImport: Sendable {
                 "its unmarked points would replace the stored city's charge points and remove its no-fly areas: "
                     + "give --radius if it holds restrictions, or give its points the kind charge_point")
         }
+        // The areas that a shrinking city leaves stay stored, so that it cannot grow over them unnoticed.
+        let former =
+            isNewCity && !options.replacesAreas && stored?.bounds.intersects(base.bounds) == true ? stored : nil
+        let outside = former?.publishedAreas.filter { $0.clipped(to: base.bounds) == nil } ?? []
         var airspace = AirspaceImport(
-            within: base.bounds, keeping: base.areas, fileCount: files.count, options: options)
+            within: base.bounds, keeping: base.areas + outside, fileCount: files.count, options: options)
         reports = try files.map { file throws(DocumentError) in try airspace.add(file) }
         if let name = airspace.unusedException { throw refusal("--except \(name) matches no restriction") }
         let published = zip(files, reports).filter { !$0.0.isCity }

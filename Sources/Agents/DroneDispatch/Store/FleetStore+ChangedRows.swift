@@ -9,19 +9,18 @@ extension FleetStore {
     ///
     /// A delivery counts while it is open, and if it was delivered for as long as an import remembers its rows.
     func deliveriesDuplicated(by orders: [OrderFile.Order]) async throws(FleetStoreError) -> [Int: Delivery] {
-        let prefixes = orders.map { $0.terms.reference.map(ReferenceIndex.prefix(of:)) }
+        let prefixes = orders.map { $0.terms.reference.map(ReferenceIndex.prefixes(alike:)) ?? [] }
         let sinceMs = nowMs() - Int64(IdempotencyClaim.lifetimeMs)
         var earlier: [String: [Delivery]] = [:]
-        try await forEachDelivery(withIDs: deliveryIDs(under: Set(prefixes.compactMap(\.self)))) { _, found in
+        try await forEachDelivery(withIDs: deliveryIDs(under: Set(prefixes.joined()))) { _, found in
             guard let delivery = found?.value, let reference = delivery.terms.reference else { return true }
             if !delivery.status.isClosed || delivery.status == .delivered && delivery.timestampMs > sinceMs {
-                earlier[ReferenceIndex.prefix(of: reference), default: []].append(delivery)
+                for prefix in ReferenceIndex.prefixes(of: reference) { earlier[prefix, default: []].append(delivery) }
             }
             return true
         }
-        let rows = zip(orders, prefixes).compactMap { order, prefix in
-            prefix.flatMap { earlier[$0] }.map { (order: order, earlier: $0) }
-        }
+        let rows = zip(orders, prefixes).map { (order: $0, earlier: $1.flatMap { earlier[$0] ?? [] }) }
+            .filter { !$0.earlier.isEmpty }
         let ids = try await pipelined(rows, inFlightMax: 64) { row throws(FleetStoreError) in
             try await self.deliveryID(placedUnder: row.order.idempotencyKey)
         }

@@ -179,9 +179,9 @@ extension FleetStore {
             var delivery = try await make(&attempt)
             if let found = try await attempt.value(at: delivery.key) { return try Versioned(found, at: delivery.key) }
             try stage(&delivery, in: &attempt)
-            if let reference = delivery.terms.reference {
+            for prefix in delivery.terms.reference.map(ReferenceIndex.prefixes(of:)) ?? [] {
                 try attempt.set(
-                    Array("1".utf8), formatVersion: 1, at: Key(ReferenceIndex.prefix(of: reference) + delivery.id),
+                    Array("1".utf8), formatVersion: 1, at: Key(prefix + delivery.id),
                     if: Condition.none, ttlMs: ReferenceIndex.lifetimeMs)
             }
             return Versioned(delivery, version: .zero)
@@ -201,5 +201,27 @@ enum ReferenceIndex {
     /// The start of the keys of a reference, up to the delivery's id.
     static func prefix(of reference: String) -> String {
         "\(keyPrefix)\(Hex.text(Digests.sha256(Array(reference.lowercased().utf8)).prefix(16))):"
+    }
+
+    /// The prefixes under which a delivery is listed. A spreadsheet saves `00123` as `123`, so such a number gets a second entry.
+    static func prefixes(of reference: String) -> [String] {
+        let number = withoutLeadingZeros(reference)
+        return [prefix(of: reference)] + (number == reference ? [] : [paddedPrefix(of: number)])
+    }
+
+    /// The prefixes of all references that differ from this one only in case or in leading zeros.
+    static func prefixes(alike reference: String) -> [String] {
+        let number = withoutLeadingZeros(reference)
+        return [prefix(of: reference)] + (isNumber(reference) ? [paddedPrefix(of: number)] : [])
+            + (number == reference ? [] : [prefix(of: number)])
+    }
+
+    /// No reference has a line break, so these entries are apart from all others.
+    private static func paddedPrefix(of number: String) -> String { prefix(of: "\n" + number) }
+
+    private static func isNumber(_ text: String) -> Bool { text.utf8.allSatisfy { (0x30...0x39).contains($0) } }
+
+    private static func withoutLeadingZeros(_ reference: String) -> String {
+        isNumber(reference) ? String(reference.drop { $0 == "0" }) : reference
     }
 }

@@ -18,7 +18,8 @@ package enum FileFormat: Sendable {
         let text = head.filter { $0 > 0x20 || $0 == 0 }
         guard !text.isEmpty || source.count > head.count else { throw FileProblem("the file is empty") }
         guard !text.contains(0) else {
-            throw FileProblem("the file is neither text nor an XLSX workbook, or is UTF-16 without a byte order mark")
+            throw FileProblem(
+                "the file is neither text nor an XLSX workbook; if it is UTF-16, name the encoding UTF-16LE")
         }
         let isJSON = text.starts(with: "{".utf8) || text.starts(with: "[{".utf8)
         self = isJSON ? .json : text.starts(with: "<".utf8) ? .xml : .text
@@ -32,7 +33,7 @@ package enum FileFormat: Sendable {
         head.starts(with: zipSignature) || unreadable.contains { head.starts(with: $0.signature) }
     }
 
-    private static let zipSignature: [UInt8] = [0x50, 0x4B, 0x03, 0x04]
+    package static let zipSignature: [UInt8] = [0x50, 0x4B, 0x03, 0x04]
 
     private static let unreadable: [(signature: [UInt8], reason: String)] = [
         ([0x1F, 0x8B], "the file is compressed: unpack it with gunzip first"),
