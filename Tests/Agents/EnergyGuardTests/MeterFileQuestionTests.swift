@@ -126,7 +126,7 @@ struct MeterFileQuestionTests {
         let text =
             "Start,Usage (kWh)\n" + (0..<8).map { "\(time.replacing("$", with: "\($0)")),\($0 % 2).5\n" }.joined()
         for isAssumed in [false, true] {
-            let options = try MeterFileOptions(isZoneAssumed: isAssumed) { $0 == "floor" ? "1" : nil }
+            let options = try MeterFileOptions(zone: isAssumed ? nil : .utc) { $0 == "floor" ? "1" : nil }
             var asked: [String] = []
             do throws(MeterFileRefusal) {
                 _ = try MeterFile(ByteSource(Array(text.utf8)), options: options, nowMs: MeterFiles.nowMs)

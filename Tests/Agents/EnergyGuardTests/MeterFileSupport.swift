@@ -10,7 +10,7 @@ enum MeterFiles {
     static let nowMs: Int64 = 1_796_083_200_000
 
     static func options(_ flags: [String: String]) throws(MeterFileRefusal) -> MeterFileOptions {
-        try MeterFileOptions { flags[$0] ?? ($0 == "floor" && flags["floor-column"] == nil ? "1" : nil) }
+        try MeterFileOptions(zone: .utc) { flags[$0] ?? ($0 == "floor" && flags["floor-column"] == nil ? "1" : nil) }
     }
 
     static func read(_ text: String, _ flags: [String: String] = [:]) throws(MeterFileRefusal) -> MeterFile {

@@ -37,8 +37,28 @@ struct PriceFileTests {
         #expect(try read("Price \(unit)/kWh", ["08:00,12", "09:00,14"]).prices.first == 0.12)
     }
 
-    @Test func `high prices for a kWh get a warning`() throws {
-        #expect(try read("Price bani/kWh", ["08:00,52", "09:00,64"]).understood.joined().contains("unit=cent"))
+    @Test func `a unit is asked for unless the file proves it`() throws {
+        for header in ["Start,Price bani/kWh", "Time,Hinta"] {
+            #expect(refusal(day("2026-01-14", header: header)).contains("unit=cent"))
+        }
+        #expect(refusal(day("2026-01-14", hours: [0, 1], header: "Time,Hinta")).contains("unit=cent"))
+        #expect(try read("Price JPY/kWh", ["08:00,52", "09:00,64"]).prices.first == 52)
+        #expect(try read("price", ["08:00,0.1", "09:00,0.2"]).prices.first == 0.1)
+    }
+
+    @Test func `times from one o'clock to midnight are asked about, unless the header says what they are`() throws {
+        func text(_ time: String) -> String {
+            day("2026-01-14", hours: Array(1..<24), header: "\(time),EUR/MWh") + "2026-01-15 0:00,23\n"
+        }
+        func start(_ time: String, stamps: String? = nil) throws -> String {
+            let options = try MeterFileOptions(zone: .utc) { $0 == "stamps" ? stamps : nil }
+            let file = try PriceFile(ByteSource(Array(text(time).utf8)), hints: .init(), options: options)
+            return String(EnergyTime.text(file.quarters[0].ms).prefix(13))
+        }
+        #expect(refusal(text("Time")).contains("stamps=end"))
+        #expect(try [start("End"), start("Time", stamps: "end")].allSatisfy { $0 == "2026-01-14T00" })
+        #expect(try [start("Start"), start("Time", stamps: "start")].allSatisfy { $0 == "2026-01-14T01" })
+        #expect(try read(day("2026-01-14", header: "Time,EUR/MWh")).quarters.count == 96)
     }
 
     @Test(arguments: [
@@ -71,8 +91,8 @@ struct PriceFileTests {
     }
 
     @Test func `only what the file does not state is named as assumed`() throws {
-        let bare = try read(day("2026-01-14", hours: [0, 1], header: "Time,Hinta"), zone: nil, .init(currency: "EUR"))
-        #expect(["unit=kwh", "EUR", "UTC"].allSatisfy { bare.notes.contains("\($0) is assumed") })
+        let bare = try read(day("2026-01-14", hours: [0, 1], header: "Start,price"), zone: nil, .init(currency: "EUR"))
+        #expect(["EUR", "UTC"].allSatisfy { bare.notes.contains("\($0) is assumed") })
         let full = try read(day("2026-07-14", header: "MTU (CET/CEST),EUR/MWh"), zone: nil, .init(currency: "EUR"))
         #expect(
             full.quarters[0].ms == EnergyTime.milliseconds("2026-07-13T22:00:00Z") && !full.notes.contains("assumed"))

@@ -55,7 +55,7 @@ struct CalendarFile: Equatable {
 
     /// Reads a file. `zone` is the building's, which only events with times in UTC need.
     init(_ bytes: [UInt8], zone: CivilZone?, encoding: TextEncoding = .unnamed) throws(CalendarError) {
-        if bytes.starts(with: [0x1F, 0x8B]) || bytes.starts(with: [0x50, 0x4B, 0x03, 0x04]) {
+        if bytes.starts(with: [0x1F, 0x8B]) || bytes.starts(with: FileFormat.zipSignature) {
             throw CalendarError("the file is an archive or a workbook; unpack it, or save it as CSV")
         }
         let text: [UInt8]

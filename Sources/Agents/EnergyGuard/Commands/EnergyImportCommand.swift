@@ -94,7 +94,7 @@ struct EnergyImportCommand: AsyncParsableCommand {
     private var name: String { file == "-" ? "standard input" : String(file.split(separator: "/").last ?? "") }
 
     private func options(in zone: CivilZone?) throws(MeterFileRefusal) -> MeterFileOptions {
-        try MeterFileOptions(zone: zone ?? .utc, isZoneAssumed: zone == nil) {
+        try MeterFileOptions(zone: zone) {
             MeterFileOptions.Name(rawValue: $0).flatMap(value(of:))
         }
     }

@@ -25,7 +25,7 @@ struct CalendarRoutes {
     private func replace(_ call: Call) async throws -> Response {
         let body = call.body
         let zone = try await energy.zone()
-        let encoding = try MeterFileOptions { $0 == "encoding" ? call.query[$0] : nil }.encoding
+        let encoding = try MeterFileOptions(zone: zone) { $0 == "encoding" ? call.query[$0] : nil }.encoding
         // Expanding recurrences may take a second, which an event loop must not wait for.
         let file = try await Task.detached { try CalendarFile(body, zone: zone, encoding: encoding) }.value
         try await energy.setCalendar(file.calendar)

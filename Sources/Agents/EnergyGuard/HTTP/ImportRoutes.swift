@@ -108,7 +108,7 @@ final class ImportRoutes: Sendable {
         -> Response
     {
         let zone = try await energy.zone()
-        var options = try MeterFileOptions(zone: zone ?? .utc, isZoneAssumed: zone == nil) { call.query[$0] }
+        var options = try MeterFileOptions(zone: zone) { call.query[$0] }
         options.floor = options.floor ?? floor
         defer { filesInProgress.withLock { $0 -= 1 } }
         let inProgress = filesInProgress.withLock { count in

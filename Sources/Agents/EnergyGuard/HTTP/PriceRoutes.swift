@@ -12,7 +12,9 @@ struct PriceRoutes {
     let energy: EnergyStore
 
     /// The options of an import that also apply to prices.
-    fileprivate static let fileOptions = ["time-zone", "time", "day-first", "month-first", "decimal", "encoding"]
+    fileprivate static let fileOptions = [
+        "time-zone", "time", "stamps", "day-first", "month-first", "decimal", "encoding",
+    ]
 
     var routes: [Route] {
         [
@@ -24,8 +26,7 @@ struct PriceRoutes {
     }
 
     private func add(_ call: Call) async throws -> Response {
-        let zone = try await energy.zone()
-        let options = try MeterFileOptions(zone: zone ?? .utc, isZoneAssumed: zone == nil) {
+        let options = try MeterFileOptions(zone: await energy.zone()) {
             Self.fileOptions.contains($0) ? call.query[$0] : nil
         }
         let hints = PriceFile.Hints(

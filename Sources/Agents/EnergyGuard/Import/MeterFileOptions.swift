@@ -45,10 +45,7 @@ package struct MeterFileOptions: Sendable {
 
     /// The floor of all readings.
     package var floor: Int?
-    /// The zone of the building's days, and of times that do not state theirs.
-    package var zone = CivilZone.utc
-    /// Whether nobody has given `zone`.
-    private(set) var isZoneAssumed: Bool
+    private var knownZone: CivilZone?
     /// Whether the blocks of a table are told apart; see ``TableBlocks``.
     var separatesBlocks = false
     private(set) var nominalVoltage: Double?
@@ -61,12 +58,9 @@ package struct MeterFileOptions: Sendable {
     private(set) var encoding = TextEncoding.unnamed
     private var given: [Name: String] = [:]
 
-    /// Reads the options from flags or query parameters. `zone` applies unless `time-zone` is given.
-    package init(zone: CivilZone = .utc, isZoneAssumed: Bool = false, _ value: (String) -> String? = { _ in nil })
-        throws(MeterFileRefusal)
-    {
+    /// Reads the options from flags or query parameters. `zone` applies unless `time-zone` is given, and is nil if unknown.
+    package init(zone: CivilZone?, _ value: (String) -> String? = { _ in nil }) throws(MeterFileRefusal) {
         for name in Name.allCases { given[name] = value(name.rawValue) }
-        self.isZoneAssumed = isZoneAssumed && given[.timeZone] == nil
         for name in [Name.monthFirst, .dayFirst, .netPhases]
         where try parse(name, "true or false", { Bool($0) }) == false {
             given[name] = nil
@@ -84,7 +78,7 @@ package struct MeterFileOptions: Sendable {
         if excludes(.energy), excludes(.power), column(.usage) ?? column(.meanPower) == nil {
             throw .usage("--energy and --power cannot both be none: a meter shows at least one of them")
         }
-        do { self.zone = try given[.timeZone].map(ZoneFile.zone(named:)) ?? zone } catch {
+        do { knownZone = try given[.timeZone].map(ZoneFile.zone(named:)) ?? zone } catch {
             throw MeterFileRefusal(wrapping: error)
         }
         do { encoding = try TextEncoding(given[.encoding]) } catch { throw .usage("\(error)") }
@@ -107,7 +101,7 @@ package struct MeterFileOptions: Sendable {
     /// The options after the user has taken a choice. One that names the consumption replaces another that does.
     func taking(_ choice: MeterFileRefusal.Choice) throws(MeterFileRefusal) -> Self {
         let rivals = [[Name.energy, .usage, .meanPower], [.power, .meanPower]].map { $0.map(\.rawValue) }
-        var options = try Self(zone: zone, isZoneAssumed: isZoneAssumed) { name in
+        var options = try Self(zone: knownZone) { name in
             if name == choice.option { return choice.value }
             let isReplaced = rivals.contains { $0.contains(choice.option) && $0.contains(name) }
             return Name(rawValue: name).flatMap { isReplaced && !excludes($0) ? nil : given[$0] }
@@ -120,6 +114,9 @@ package struct MeterFileOptions: Sendable {
         Name(rawValue: choice.option).map { given[$0] == choice.value } ?? false
     }
 
+    /// The zone of the building's days, and of times that do not state theirs.
+    package var zone: CivilZone { knownZone ?? .utc }
+
     /// The text of an option.
     subscript(_ name: Name) -> String? { given[name] }
 
@@ -131,7 +128,7 @@ package struct MeterFileOptions: Sendable {
 
     /// Is called for a file whose times are local.
     func requireZone() throws(MeterFileRefusal) {
-        guard isZoneAssumed else { return }
+        guard knownZone == nil else { return }
         throw MeterFileRefusal(
             "the file's times are local, and neither it nor the building has a time zone such as Europe/Rome",
             [.init(.timeZone, "UTC")])

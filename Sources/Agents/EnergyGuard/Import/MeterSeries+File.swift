@@ -51,7 +51,7 @@ extension MeterSeries {
     private static func imported(_ source: ByteSource, _ settings: ReplaySettings) throws -> (
         file: MeterFile, namesFloors: Bool
     ) {
-        var options = try MeterFileOptions(zone: settings.zone, isZoneAssumed: settings.isZoneAssumed)
+        var options = try MeterFileOptions(zone: settings.isZoneAssumed ? nil : settings.zone)
         do { return (try MeterFile(source, options: options, nowMs: EnergyTime.nowMs()), true) } catch {
             guard error == .withoutFloor else { throw error }
         }

@@ -5,7 +5,7 @@ import Wire
 
 /// A table of market prices, for each hour, half hour or quarter of an hour.
 ///
-/// Its unit, currency, area and zone are read from the file, asked for, or named as assumed.
+/// Its unit and area are read from the file, or asked for. Its currency and zone default to the building's.
 struct PriceFile: Sendable {
     /// What a price in the file is for. The raw values are the API's words.
     enum Unit: String, CaseIterable, Sendable {
@@ -27,7 +27,7 @@ struct PriceFile: Sendable {
     static let bytesMax = 16 << 20
     private static let areaWords: Words.Vocabulary =
         "*area* zone zona bzn region* *gebiet* *omrade* country node location"
-    /// A mean above this is unlikely for a kWh, unless the file or the user says so.
+    /// A mean above this is unlikely for a kWh, unless the file names its currency.
     private static let plausiblePrice = 3.0
     /// More contradictions than one hour in a day come from a second series, and not from a clock change.
     private static let conflictShareMax = 0.05
@@ -52,9 +52,17 @@ struct PriceFile: Sendable {
             )
         }
         let prices = try PriceColumn(named: hints.column, in: table, times: times, currency: hints.currency)
-        let rows = try Self.read(table, times: times, column: prices.column, area: hints.area, findings: &findings)
-        let series = try PriceSeries(rows, stampsEnds: times.start.role == .end)
-        let unit = try Self.unit(of: prices, given: hints.unit, rows: rows, findings: &findings)
+        let stamps = options.stamps ?? times.start.role
+        let rows = try Self.read(
+            table, times: times, stampsEnds: stamps == .end, column: prices.column, area: hints.area,
+            findings: &findings)
+        let series = try PriceSeries(rows, stampsEnds: stamps == .end)
+        if stamps == nil { try Self.checkTimesAreStarts(rows, in: [times.zone, options.zone]) }
+        let isOwnFormat = Set(table.columns.map { $0.name.lowercased() }) == ["start", "price"]
+        let unit =
+            try hints.unit ?? Self.unit(of: prices, stated: prices.unit ?? (isOwnFormat ? .kwh : nil), rows: rows)
+        let per = unit == .cent ? "in hundredths per kWh" : unit == .kwh ? "per kWh" : "per MWh"
+        findings.understood.append("Prices are from \(prices.column.name.cited), \(per).")
         findings.understood.append(try Self.currencyNote(stated: prices.currencies, tariff: hints.currency))
         let areas = hints.area.map { [$0] } ?? Self.areas(in: table)
         try Self.review(series, areas: areas, zone: options.zone, findings: &findings)
@@ -77,12 +85,12 @@ struct PriceFile: Sendable {
     }
 
     private static func read(
-        _ table: Table, times: TimeLayout, column: TableColumn, area: String?, findings: inout Findings
+        _ table: Table, times: TimeLayout, stampsEnds: Bool, column: TableColumn, area: String?,
+        findings: inout Findings
     ) throws -> [PriceSeries.Row] {
         var rows: [PriceSeries.Row] = []
         var skippedLines: [Int] = []
         var clock = WallClock(isNewestFirst: times.isNewestFirst)
-        let stampsEnds = times.start.role == .end
         try table.scan(progress: { _ in }) { row in
             let line = row.record.line
             if let problem = table.problem(in: row) { throw MeterFileRefusal("line \(line): \(problem)") }
@@ -118,26 +126,24 @@ struct PriceFile: Sendable {
         return rows
     }
 
-    private static func unit(of prices: PriceColumn, given: Unit?, rows: [PriceSeries.Row], findings: inout Findings)
-        throws -> Unit
-    {
-        let name = prices.column.name.cited
+    /// Refuses a file whose times would fill whole days if they were ends.
+    private static func checkTimesAreStarts(_ rows: [PriceSeries.Row], in zones: [CivilZone]) throws {
+        let times = Set(rows.filter { $0.lengthMs == nil }.map(\.ms)).sorted()
+        guard times.count > 1, let last = times.last else { return }
+        let ends = [2 * times[0] - times[1], last]
+        guard zones.contains(where: { zone in ends.allSatisfy { zone.localMs(atMs: $0) % CivilTime.dayMs == 0 } })
+        else { return }
+        throw MeterFileRefusal(
+            "the last time is midnight, so each may be the end of its interval: give stamps=start or stamps=end")
+    }
+
+    private static func unit(of prices: PriceColumn, stated: Unit?, rows: [PriceSeries.Row]) throws -> Unit {
         let isHigh = rows.reduce(0) { $0 + abs($1.price) } / Double(rows.count) > plausiblePrice
-        switch (given, prices.unit) {
-        case (nil, nil) where isHigh:
-            throw MeterFileRefusal("the file does not state the unit of \(name): give unit=mwh, unit=cent or unit=kwh")
-        case (nil, nil):
-            findings.warnings.append(
-                "The file names no unit, so unit=kwh is assumed. If the prices are in hundredths, send it again with unit=cent."
-            )
-        case (nil, .kwh) where isHigh:
-            findings.warnings.append("The prices are high for a kWh. If they are in hundredths, give unit=cent.")
-        default: break
+        guard let stated, stated != .kwh || !isHigh || prices.currencies != nil else {
+            throw MeterFileRefusal(
+                "the file does not prove the unit of \(prices.column.name.cited): give unit=mwh, unit=cent or unit=kwh")
         }
-        let unit = given ?? prices.unit ?? .kwh
-        let per = unit == .cent ? "in hundredths per kWh" : unit == .kwh ? "per kWh" : "per MWh"
-        findings.understood.append("Prices are from \(name), \(per).")
-        return unit
+        return stated
     }
 
     /// Refuses prices in another currency than the tariff's.

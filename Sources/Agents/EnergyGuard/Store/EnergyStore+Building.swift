@@ -90,7 +90,7 @@ extension EnergyStore {
             _ = try await changeFloor(floor) { $0.name = $0.name ?? name }
         }
         var tariff = SampleSite.tariff
-        if settings.zone == nil { tariff.bands = [] }
+        if settings.zone == nil { (tariff.bands, tariff.standingPerMonth, tariff.demandPrice) = ([], 0, 0) }
         try await store(TariffDocument(tariff: tariff), if: .absent)
         try await store(MeterTreeDocument(tree: SampleSite.tree), if: .absent)
     }

@@ -8,15 +8,17 @@ import { number } from "./format.js";
 
 const units = { "": "as the file says", mwh: "per MWh", cent: "cents per kWh", kwh: "per kWh" };
 const orders = { "": "as the file shows", "day-first": "day first", "month-first": "month first" };
+const marks = { "": "as the file shows", start: "starts of intervals", end: "ends of intervals" };
 
 const labels = { column: "Column", area: "Area", "time-zone": "Time zone" };
 
 /** Names the form's fields where a message of the gateway names parameters. What it quotes from the file stays. */
 function inFieldWords(message) {
     return message.replace(
-        /"[^"]*"|(give )?\b(?:(column|area|time-zone)=NAME|unit=(mwh|cent|kwh))/g,
-        (whole, verb, name, unit) => {
+        /"[^"]*"|(give )?\b(?:(column|area|time-zone)=NAME|unit=(mwh|cent|kwh)|stamps=(start|end))/g,
+        (whole, verb, name, unit, mark) => {
             if (name) return `${verb ? "fill in" : "the field"} “${labels[name]}”`;
+            if (mark) return `${verb ? "choose " : ""}the times “${marks[mark]}”`;
             return unit ? `${verb ? "choose " : ""}the unit “${units[unit]}”` : whole;
         },
     );
@@ -29,14 +31,14 @@ export function mount(element) {
         el("input", { placeholder: "if rows have several" }),
         el("input", { placeholder: "as the file says, or the building's" }),
     ];
-    const [unit, order, encoding] = [select(units), select(orders), encodingSelect()];
+    const [unit, order, stamps, encoding] = [select(units), select(orders), select(marks), encodingSelect()];
     const [message, run] = statusLine();
     const list = el("ul", { class: "history" });
     const fields = el(
         "fieldset",
         {},
         labelled("CSV, Excel or JSON with a price for each hour or quarter of an hour", file),
-        el("div", { class: "fields" }, labelled(labels.column, column), labelled("Unit", unit), labelled("Dates", order)),
+        el("div", { class: "fields" }, labelled(labels.column, column), labelled("Unit", unit), labelled("Dates", order), labelled("Times", stamps)),
         el("div", { class: "fields" }, labelled(labels.area, area), labelled(labels["time-zone"], zone), labelled("Encoding", encoding)),
         el("div", { class: "actions" }, message, el("button", { type: "submit", class: "primary" }, "Add the prices")),
     );
@@ -50,7 +52,7 @@ export function mount(element) {
     }
 
     async function upload() {
-        const inputs = { column, area, "time-zone": zone, unit, encoding };
+        const inputs = { column, area, "time-zone": zone, unit, stamps, encoding };
         const given = [...Object.entries(inputs).map(([name, input]) => [name, input.value]), [order.value, "true"]];
         const query = new URLSearchParams(given.filter((pair) => pair.every(Boolean)));
         const response = await send(`/admin/prices?${query}`, {

@@ -77,8 +77,10 @@ package struct Tariff: Equatable, Sendable {
     /// Creates a tariff with one price at all times.
     package init(currency: String, price: Double) { (self.currency, self.price) = (currency, price) }
 
-    /// Whether a price depends on the local hour or day.
-    package var needsZone: Bool { !bands.isEmpty || fromDay != nil || toDay != nil }
+    /// Whether a price depends on the local hour, day or month.
+    package var needsZone: Bool {
+        !bands.isEmpty || fromDay ?? toDay != nil || [standingPerDay, standingPerMonth, demandPrice] != [0, 0, 0]
+    }
 
     /// One problem for each band that overlaps an earlier one, with a time at which both apply.
     package var problems: [FieldError] {
