@@ -86,7 +86,7 @@ struct FeedImport: Sendable {
             status.print(
                 "the readings are safe, but no ingestor has stored them yet: wait for one before the next import")
         }
-        (report.skipped, report.withoutRegister) = (feed.findings.skipped, feed.withoutRegister)
+        (report.skipped, report.withoutRegister) = (feed.findings.skipped, feed.findings.withoutRegister)
         return (report, past?.source)
     }
 

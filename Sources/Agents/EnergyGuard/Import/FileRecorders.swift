@@ -1,44 +1,38 @@
-import EnergyGuardRules
 import Tables
 
 /// The formats of meters' files, in the order in which they are tried. Rows that none of them recognises are a plain table.
 struct FileRecorders {
-    /// Returns nil for a file of another format.
-    private enum Recorder {
-        case ofBytes((ByteSource, FileFormat, ByteSource.Progress) throws -> Recording?)
-        /// It also applies to the sheets of a workbook.
-        case ofRows((any RowSource, _ head: [TableRow], ByteSource.Progress) throws -> Recording?)
-    }
-
     let options: MeterFileOptions
     let nowMs: Int64
 
-    private var all: [Recorder] { [.ofBytes(greenButton), .ofBytes(capture), .ofRows(homeAssistant), .ofRows(nem)] }
-
     func record(_ source: ByteSource, _ format: FileFormat, progress: ByteSource.Progress) throws -> Recording {
-        for case .ofBytes(let recorder) in all {
-            if let recording = try recorder(source, format, progress) { return recording }
+        if format == .xml {
+            let recording = try GreenButtonRecorder.record(source, floor: floorOfFixedFormat(), progress: progress)
+            return try recording.selecting(options)
         }
+        if let recording = try capture(source, format, progress: progress) { return recording }
         guard format == .json else { return try record(DelimitedText(source), progress: progress) }
         let rows = try JSONRows(JSONDocuments(source)) { try progress($0 / 3) }
         return try record(rows) { try progress((1 + 2 * $0) / 3) }
     }
 
+    /// Also reads the sheets of a workbook.
     func record(_ rows: some RowSource, progress: ByteSource.Progress) throws -> Recording {
         let head = try rows.head()
-        for case .ofRows(let recorder) in all {
-            if let recording = try recorder(rows, head, progress) { return recording }
+        if HomeAssistantRecorder.recognizes(head) {
+            return try HomeAssistantRecorder.record(
+                rows, floor: floorOfFixedFormat(), options: options, progress: progress)
+        }
+        guard head.first?[1].uppercased() != "NEM13" else {
+            throw MeterFileRefusal(
+                "the file is NEM13, a format of occasional register readings that is not read: ask for NEM12 interval data"
+            )
+        }
+        if NEM12Recorder.recognizes(head) {
+            return try NEM12Recorder.record(rows, floor: floorOfFixedFormat(), progress: progress).selecting(options)
         }
         let table = try Table(rows, marks: options.decimal) { try progress($0 / 2) }
         return try TableRecorder.record(table, options: options) { try progress((1 + $0) / 2) }
-    }
-
-    private func greenButton(_ source: ByteSource, _ format: FileFormat, progress: ByteSource.Progress) throws
-        -> Recording?
-    {
-        guard format == .xml else { return nil }
-        return try GreenButtonRecorder.record(source, floor: floorOfFixedFormat(), progress: progress).selecting(
-            options)
     }
 
     /// Lines of plain JSON with unknown names are a table, and lines with a topic are not.
@@ -57,23 +51,6 @@ struct FileRecorders {
             )
         }
         return try recording?.selecting(options)
-    }
-
-    private func homeAssistant(_ rows: any RowSource, head: [TableRow], progress: ByteSource.Progress) throws
-        -> Recording?
-    {
-        guard HomeAssistantRecorder.recognizes(head) else { return nil }
-        return try HomeAssistantRecorder.record(rows, floor: floorOfFixedFormat(), options: options, progress: progress)
-    }
-
-    private func nem(_ rows: any RowSource, head: [TableRow], progress: ByteSource.Progress) throws -> Recording? {
-        guard head.first?[1].uppercased() != "NEM13" else {
-            throw MeterFileRefusal(
-                "the file is NEM13, a format of occasional register readings that is not read: ask for NEM12 interval data"
-            )
-        }
-        guard NEM12Recorder.recognizes(head) else { return nil }
-        return try NEM12Recorder.record(rows, floor: floorOfFixedFormat(), progress: progress).selecting(options)
     }
 
     private func floorOfFixedFormat() throws(MeterFileRefusal) -> Int {

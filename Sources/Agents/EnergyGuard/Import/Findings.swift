@@ -3,17 +3,18 @@ struct Findings: Sendable {
     /// This many skipped lines are named. All are counted.
     static let namedMax = 10
 
-    var understood: [String]
+    var understood: [String] = []
     var warnings: [String] = []
     /// The columns of changing numbers that are not used.
     var unused: [MeterFileRefusal.Choice] = []
     private(set) var skipped = 0
     private(set) var firstSkipped: String?
+    private(set) var withoutRegister = 0
 
-    init(understood: [String] = []) { self.understood = understood }
-
-    static func withoutRegister(line: Int) -> String {
-        "line \(line): the register is missing, negative or not a number; the other values count"
+    mutating func addWithoutRegister(line: Int) {
+        withoutRegister += 1
+        guard withoutRegister <= Self.namedMax else { return }
+        warnings.append("line \(line): the register is missing, negative or not a number; the other values count")
     }
 
     mutating func skip(line: Int, _ reason: String) {

@@ -74,7 +74,7 @@ package struct MeterFile: Sendable {
             let reason =
                 options[.member].map { "the archive has no file \($0.cited)" }
                 ?? "the archive has \(all.count) files, and an import takes one"
-            throw MeterFileRefusal(reason, all.map { .init(.member, $0, "") })
+            throw MeterFileRefusal(reason, all.map { .init(.member, $0) })
         }
         return try options.encoding.decode(archive.extract(paths[0], progress: progress), progress: progress)
     }
@@ -115,7 +115,7 @@ package struct MeterFile: Sendable {
         }
         let all = try Workbook(source).sheets
         let sheets = all.filter { options[.sheet] ?? $0.name == $0.name }
-        let choices = all.map { MeterFileRefusal.Choice(.sheet, $0.name, "") }
+        let choices = all.map { MeterFileRefusal.Choice(.sheet, $0.name) }
         guard (1...sheetsMax).contains(sheets.count) else {
             throw MeterFileRefusal("the workbook has \(all.count) sheets, \(all.map(\.name).cited)", choices)
         }

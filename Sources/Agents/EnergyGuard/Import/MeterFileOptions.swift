@@ -141,7 +141,7 @@ package struct MeterFileOptions: Sendable {
 
     /// A choice that adds a condition to `select`.
     func choice(selecting condition: String) -> MeterFileRefusal.Choice {
-        .init(.select, (selections + [condition]).joined(separator: ";"), "")
+        .init(.select, (selections + [condition]).joined(separator: ";"))
     }
 
     private func parse<Value>(_ name: Name, _ expected: String, _ read: (String) -> Value?) throws(MeterFileRefusal)

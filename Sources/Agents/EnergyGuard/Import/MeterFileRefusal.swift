@@ -31,10 +31,10 @@ package struct MeterFileRefusal: Error, Equatable, Sendable, CustomStringConvert
     package let reason: String
     package let choices: [Choice]
     /// Whether an option is malformed, whatever the file holds.
-    package var isUsageError = false
+    package let isUsageError: Bool
 
-    init(_ reason: String, _ choices: [Choice] = []) {
-        self.reason = reason
+    init(_ reason: String, _ choices: [Choice] = [], isUsageError: Bool = false) {
+        (self.reason, self.isUsageError) = (reason, isUsageError)
         self.choices = Array(choices.prefix(Self.choicesMax))
     }
 
@@ -85,11 +85,7 @@ package struct MeterFileRefusal: Error, Equatable, Sendable, CustomStringConvert
         self.init(mismatch.reason, mismatch.readings.map { Choice(.encoding, $0.name, $0.word) })
     }
 
-    static func usage(_ reason: String) -> Self {
-        var refusal = Self(reason)
-        refusal.isUsageError = true
-        return refusal
-    }
+    static func usage(_ reason: String) -> Self { Self(reason, isUsageError: true) }
 
     package var description: String {
         choices.isEmpty ? reason : "\(reason): give \(choices.map(\.description).joined(separator: " or "))"

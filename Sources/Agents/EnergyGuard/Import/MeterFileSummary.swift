@@ -129,7 +129,7 @@ extension MeterFileSummary {
                 "The energy is an estimate. Samples are joined by straight lines; if each holds until the next, it is \((kwh + readings.heldSurplusKwh).thousandths) kWh."
             )
         }
-        (skipped, withoutRegister) = (readings.findings.skipped, readings.withoutRegister)
+        (skipped, withoutRegister) = (readings.findings.skipped, readings.findings.withoutRegister)
         if skipped > Findings.namedMax {
             warnings.append("\(skipped) lines are skipped in all, and their energy may be missing from the totals.")
         }

@@ -33,7 +33,15 @@ extension MeterSeries {
     }
 
     private init(inferring source: ByteSource, _ settings: ReplaySettings) throws {
-        let (file, namesFloors) = try Self.imported(source, settings)
+        var options = try MeterFileOptions(zone: settings.isZoneAssumed ? nil : settings.zone)
+        let file: MeterFile
+        do { file = try MeterFile(source, options: options, nowMs: EnergyTime.nowMs()) } catch {
+            guard error == .withoutFloor else { throw error }
+            // A file that does not name its floors is read as one meter.
+            options.floor = 1
+            file = try MeterFile(source, options: options, nowMs: EnergyTime.nowMs())
+        }
+        let namesFloors = options.floor == nil
         guard file.summary.floors.reduce(0, { $0 + $1.readings }) <= settings.maxRows else {
             throw MeterFileError.tooManyRows(most: settings.maxRows)
         }
@@ -45,18 +53,6 @@ extension MeterSeries {
         let lines = LineReport(maxReported: 0, bad: file.summary.skipped + file.summary.withoutRegister)
         self.init(sorting: samples, namesFloors ? .readings : nil, lines, hasRegister: true)
         warnings = file.summary.warnings
-    }
-
-    /// A file that does not name its floors is read as one meter.
-    private static func imported(_ source: ByteSource, _ settings: ReplaySettings) throws -> (
-        file: MeterFile, namesFloors: Bool
-    ) {
-        var options = try MeterFileOptions(zone: settings.isZoneAssumed ? nil : settings.zone)
-        do { return (try MeterFile(source, options: options, nowMs: EnergyTime.nowMs()), true) } catch {
-            guard error == .withoutFloor else { throw error }
-        }
-        options.floor = 1
-        return (try MeterFile(source, options: options, nowMs: EnergyTime.nowMs()), false)
     }
 
     private init(_ table: Table, _ settings: ReplaySettings) throws {

@@ -18,17 +18,13 @@ struct MeterFeed: Sendable {
     private var waiting: [(row: MeterRow, bytes: [UInt8])] = []
     /// The caller takes the warnings.
     var findings = Findings()
-    private(set) var withoutRegister = 0
 
     /// Returns nil unless the line shows that the input is a feed that can be read line by line.
     init?(recognizing line: [UInt8], options: MeterFileOptions, nowMs: Int64) throws(MeterFileRefusal) {
         let isUsage = options.column(.usage) != nil
-        guard !isUsage || options.everyMs != nil, options.column(.meanPower) == nil, options[.netPhases] == nil,
-            options.encoding.name == nil
-        else {
-            return nil
-        }
-        guard isUsage || options.everyMs == nil && options.stamps == nil else { return nil }
+        guard isUsage ? options.everyMs != nil : options.everyMs == nil && options.stamps == nil,
+            options.column(.meanPower) == nil, options[.netPhases] == nil, options.encoding.name == nil
+        else { return nil }
         let members = Self.members(of: line)
         let namesValues = [.energy, .usage, .power].contains { options.column($0) != nil }
         var conversion = ReadingBuilder.Conversion(
@@ -115,11 +111,7 @@ struct MeterFeed: Sendable {
             builder.add(row, nowMs: nowMs, to: &output)
             builder.flush(nowMs: nowMs, to: &output)
             if conversion.isSummed { builders[row.reading.piano] = builder }
-            guard row.reading.hasRegisterError, !conversion.isSummed else { continue }
-            withoutRegister += 1
-            if withoutRegister <= Findings.namedMax {
-                findings.warnings.append(Findings.withoutRegister(line: row.line))
-            }
+            if row.reading.hasRegisterError, !conversion.isSummed { findings.addWithoutRegister(line: row.line) }
         }
         waiting = []
         for problem in output.problems { findings.skip(line: problem.line, problem.reason) }

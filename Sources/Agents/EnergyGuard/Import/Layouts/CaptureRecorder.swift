@@ -57,7 +57,7 @@ struct CaptureRecorder {
         guard !recorder.channels.isEmpty || fields.isEmpty else {
             throw MeterFileRefusal(
                 "the file has messages of a Tasmota script, and nothing shows which field is the register",
-                fields.map { .init(.energy, $0, "") })
+                fields.map { .init(.energy, $0) })
         }
         guard
             !options.namesColumns

@@ -20,10 +20,8 @@ struct ColumnTotal: Sendable {
         guard value != previous else { return }
         sumOfRuns += value
         guard let previous else { return }
-        moves = (
-            moves.rises + (value > previous ? 1 : 0), moves.falls + (value < previous ? 1 : 0),
-            moves.net + value - previous
-        )
+        if value > previous { moves.rises += 1 } else { moves.falls += 1 }
+        moves.net = moves.net + value - previous
     }
 
     /// The flag that makes the column the consumption, with its total. The rows of a register may be in either order.

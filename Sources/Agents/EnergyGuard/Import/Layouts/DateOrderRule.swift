@@ -10,14 +10,6 @@ struct DateOrderRule {
     let hasSlots: Bool
 
     func order(of stamp: StampColumns, findings: inout Findings) throws(MeterFileRefusal) -> DateText.Order {
-        let order = try chooseOrder(of: stamp, findings: &findings)
-        if let problem = stamp.date[0].dates.swapProblem(in: order) { throw MeterFileRefusal(problem) }
-        return order
-    }
-
-    private func chooseOrder(of stamp: StampColumns, findings: inout Findings) throws(MeterFileRefusal)
-        -> DateText.Order
-    {
         let given: DateText.Order? = options.isMonthFirst.map { $0 ? .monthFirst : .dayFirst }
         let column = stamp.date[0]
         switch column.dates.order {

@@ -24,14 +24,11 @@ struct DaySlots {
                 groups[label, default: []].append((column, number, false))
             }
         }
-        let days = groups.sorted { $0.value[0].column.index < $1.value[0].column.index }.filter { _, group in
-            group.count >= 24 && group.contains { $0.column.numbers > 0 }
-                && Self.count(of: group.map(\.position), areClocks: group[0].isClock) != nil
+        let days = groups.filter { $0.value.contains { $0.column.numbers > 0 } }.compactMap { label, group in
+            Self.count(of: group.map(\.position), areClocks: group[0].isClock).map { (label, group, $0) }
         }
         // Two such groups are two series, and the ordinary choice among columns refuses them.
-        guard days.count == 1, let (label, group) = days.first,
-            let count = Self.count(of: group.map(\.position), areClocks: group[0].isClock)
-        else { return nil }
+        guard days.count == 1, let (label, group, count) = days.first else { return nil }
         (columns, stepMs, self.label) = (group.map(\.column), CivilTime.dayMs / Int64(count), label)
     }
 

@@ -1,5 +1,4 @@
 import Tables
-import Wire
 
 /// Tables that stand side by side in one file, each with times of its own. A value must never get the time of another table.
 enum SideTables {
@@ -28,7 +27,7 @@ enum SideTables {
             parts.map { part in
                 let times = Set(StampColumns.all(in: part.columns, isNamed: false).flatMap(\.columns).map(\.index))
                 let names = part.columns.filter { times.contains($0.index) }.map(table.uniqueName)
-                return .init(.time, names.joined(separator: "+"), "")
+                return .init(.time, names.joined(separator: "+"))
             })
     }
 

@@ -78,7 +78,7 @@ struct StampColumns {
             return clock == nil ? RowTime(number: number) : nil
         }
         let day = text.isEmpty && clock != nil ? dayAbove : shown?.start.day
-        guard let midnightMs = DateText.Stamp(day: day).localMs(order) else { return nil }
+        guard let midnightMs = day?.number(order).map({ $0 * CivilTime.dayMs }) else { return nil }
         var hasRanges = date[0].dates.hasRanges
         switch clock {
         case .numbered(let column, let first, let stepMs):

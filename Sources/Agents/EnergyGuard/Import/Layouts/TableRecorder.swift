@@ -79,7 +79,7 @@ struct TableRecorder {
                 "no column holds electrical energy or power; the columns are \(table.columns.map(\.name).cited): name one with --energy, --usage or --power",
                 layout.changing.filter { ChannelMeaning([$0.name]).mayBeLoad }.flatMap { column in
                     [MeterFileOptions.Name.usage, .energy].map {
-                        MeterFileRefusal.Choice($0, table.uniqueName(of: column), "")
+                        MeterFileRefusal.Choice($0, table.uniqueName(of: column))
                     }
                 }
             )
@@ -265,16 +265,10 @@ struct TableRecorder {
         let hours =
             [0, 182].map { times.zone.offsetSeconds(atMs: 1_767_225_600_000 + $0 * 86_400_000) / 3_600 }.min() ?? 0
         // The names of these zones have the opposite sign.
-        let standard =
-            hours == 0
-            ? []
-            : [
-                MeterFileRefusal.Choice(
-                    .timeZone, "Etc/GMT\(hours > 0 ? "-" : "+")\(abs(hours))", "standard time all year")
-            ]
+        let standard = "Etc/GMT\(hours > 0 ? "-" : "+")\(abs(hours))"
         throw MeterFileRefusal(
-            "line \(line): \(reason), so the file's clock ignores summer time", standard + [.init(.timeZone, "UTC", "")]
-        )
+            "line \(line): \(reason), so the file's clock ignores summer time",
+            (hours == 0 ? [] : [.init(.timeZone, standard, "standard time all year")]) + [.init(.timeZone, "UTC")])
     }
 
     private mutating func group(of row: TableRow, in block: TableBlocks.Series?) throws -> Int {

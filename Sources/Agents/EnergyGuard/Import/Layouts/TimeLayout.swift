@@ -43,6 +43,7 @@ struct TimeLayout {
         if start.clock == nil, !start.date[0].dates.hasTimeOfDay { slots = DaySlots(own ?? table.columns) }
         order = try DateOrderRule(table: table, options: options, hasSlots: slots != nil).order(
             of: start, findings: &findings)
+        if let problem = start.date[0].dates.swapProblem(in: order) { throw MeterFileRefusal(problem) }
         let times = table.sample.compactMap {
             start.read($0, dayAbove: nil, order: order).map { $0.localMs + ($0.slot?.elapsedMs ?? 0) }
         }

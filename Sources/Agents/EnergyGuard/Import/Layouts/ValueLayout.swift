@@ -79,9 +79,7 @@ struct ValueLayout {
         } else {
             values += measurements(among: numeric)
             let used = Set(values.map(\.column.index))
-            ignored = numeric.filter {
-                $0.changes > 0 && !used.contains($0.index) && !ChannelMeaning([$0.name]).isForeign
-            }
+            ignored = changing.filter { !used.contains($0.index) && !ChannelMeaning([$0.name]).isForeign }
         }
     }
 
@@ -119,10 +117,8 @@ struct ValueLayout {
             let isIdle = hasLoad && $0.wholeRange == 0...0 && !Words($0.name).has(Vocabulary.consumed)
             return !(hasValues || isIdle) || !Self.holdsCodes($0)
         }.map { column in
-            (
-                values: Values(column: column, texts: Self.texts(of: column)),
-                meaning: ChannelMeaning(Self.texts(of: column))
-            )
+            let texts = Self.texts(of: column)
+            return (values: Values(column: column, texts: texts), meaning: ChannelMeaning(texts))
         }.filter { !$0.meaning.isForeign }
         let telling = described.filter {
             $0.meaning.quantity != nil || $0.meaning.direction != nil

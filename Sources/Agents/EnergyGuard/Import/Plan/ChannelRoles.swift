@@ -1,5 +1,3 @@
-import EnergyGuardRules
-
 /// The channels that become the values of readings.
 struct ChannelRoles {
     private(set) var energy: [Candidate] = []
@@ -16,7 +14,7 @@ struct ChannelRoles {
     private(set) var isExportOnly = false
     private let options: MeterFileOptions
     private let candidates: [Candidate]
-    private let hasStamps: Bool
+    private let selection: ChannelSelection
 
     /// The channels that consumption is computed from.
     var main: [Candidate] { energy.isEmpty ? power : energy }
@@ -27,21 +25,20 @@ struct ChannelRoles {
     }
 
     init(_ candidates: [Candidate], hasStamps: Bool, options: MeterFileOptions) throws(MeterFileRefusal) {
-        (self.candidates, self.hasStamps, self.options) = (candidates, hasStamps, options)
+        (self.candidates, self.options) = (candidates, options)
+        selection = ChannelSelection(options: options, hasStamps: hasStamps)
         let hasExport = candidates.contains { $0.meaning.direction == .exported || $0.channel.flag?.name == .export }
         let drawn = candidates.filter {
             $0.channel.flag == nil && $0.meaning.mayBeLoad && ![.exported, .generated].contains($0.meaning.direction)
                 && !(hasExport && $0.seemsGenerated)
         }
-        let selection = ChannelSelection(options: options)
         power = try flagged([.power, .meanPower], as: .power)
         energy = try flagged([.energy, .usage], as: .energy)
         if energy.isEmpty, !options.excludes(.energy), options.column(.meanPower) == nil {
             let named = drawn.filter { $0.meaning.quantity == .energy }
             let hasPower = !power.isEmpty || drawn.contains { $0.meaning.quantity == .power }
             let unnamed = drawn.filter { $0.meaning.quantity == nil && (!hasPower || $0.meaning.direction != nil) }
-            energy = try selection.choose(
-                named + unnamed.filter { named.isEmpty || $0.meaning.direction != nil }, hasStamps: hasStamps)
+            energy = try selection.choose(named + unnamed.filter { named.isEmpty || $0.meaning.direction != nil })
         }
         // Beside nothing but a yield, a plain power is that of the generator.
         let isGenerator =
@@ -53,9 +50,7 @@ struct ChannelRoles {
         }
         if power.isEmpty, !options.excludes(.power) {
             // Beside the energy, a doubtful power is only left out.
-            do { power = try selection.choose(powers, hasStamps: hasStamps) } catch {
-                if energy.isEmpty { throw error }
-            }
+            do { power = try selection.choose(powers) } catch { if energy.isEmpty { throw error } }
             if power.count == 1, !power[0].meaning.isPart { phasePower = Self.phases(among: powers) }
         }
         try checkIsElectricity()
@@ -110,9 +105,7 @@ struct ChannelRoles {
             throw MeterFileRefusal("no row of \(named.names) holds \(quantity.rawValue): choose rows with --select")
         }
         let terms = fitting.filter { $0.channel.column == first.channel.column }
-        let rows = try ChannelSelection(options: options).choose(terms, hasStamps: hasStamps).map {
-            $0.channel.labels + [$0.channel.meter]
-        }
+        let rows = try selection.choose(terms).map { $0.channel.labels + [$0.channel.meter] }
         return fitting.filter { rows.contains($0.channel.labels + [$0.channel.meter]) }
     }
 
@@ -153,13 +146,13 @@ struct ChannelRoles {
     private func export(among pool: [Candidate]) throws(MeterFileRefusal) -> [Candidate] {
         for some in [pool, pool.filter { $0.meaning.stem == main.first?.meaning.stem }, pool.filter(\.hasEnergy)]
         where !some.isEmpty {
-            if let chosen = try? ChannelSelection(options: options).choose(some, hasStamps: hasStamps) { return chosen }
+            if let chosen = try? selection.choose(some) { return chosen }
         }
         guard pool.contains(where: \.hasEnergy) else { return [] }
         let columns = Set(pool.compactMap(\.channel.column)).sorted()
         throw MeterFileRefusal(
             "the file has several series that could be the export, \(pool.map(\.channel.name).cited)",
-            ((columns.count > 1 ? columns : []) + (main.isEmpty ? [] : ["none"])).map { .init(.export, $0, "") })
+            ((columns.count > 1 ? columns : []) + (main.isEmpty ? [] : ["none"])).map { .init(.export, $0) })
     }
 
     private func electrical(_ flag: MeterFileOptions.Name, _ quantity: MeterUnit.Quantity) throws(MeterFileRefusal)

@@ -1,9 +1,13 @@
+import EnergyGuardRules
+
 /// Chooses, among the channels that could fill a role, the one that does, or the phases or tariffs that add up to it.
 struct ChannelSelection {
     let options: MeterFileOptions
+    /// Whether the file states its intervals.
+    let hasStamps: Bool
 
-    /// Returns nothing only for no candidates. `hasStamps` tells whether the file states its intervals.
-    func choose(_ all: [Candidate], hasStamps: Bool) throws(MeterFileRefusal) -> [Candidate] {
+    /// Returns nothing only for no candidates.
+    func choose(_ all: [Candidate]) throws(MeterFileRefusal) -> [Candidate] {
         var pool = all
         func prefer(_ isBetter: (Candidate) -> Bool) {
             if pool.contains(where: isBetter) { pool.removeAll { !isBetter($0) } }
@@ -82,10 +86,9 @@ struct ChannelSelection {
         guard meters.count > 1, pool.allSatisfy({ $0.energyForm == .usage }),
             meters.allSatisfy({ $0.count == 1 || areParts($0) })
         else { return false }
-        let spans = meters.map {
-            ($0.compactMap(\.traits.span?.lowerBound).min() ?? 0, $0.compactMap(\.traits.span?.upperBound).max() ?? 0)
-        }.sorted { $0 < $1 }
-        return zip(spans, spans.dropFirst()).allSatisfy { $0.1 < $1.0 }
+        let spans = meters.compactMap { ClosedRange(enclosing: $0.map(\.traits.span)) }
+            .sorted { $0.lowerBound < $1.lowerBound }
+        return zip(spans, spans.dropFirst()).allSatisfy { $0.upperBound < $1.lowerBound }
     }
 
     private static func areClose(_ one: Double, _ other: Double) -> Bool { abs(one - other) <= 0.01 * abs(other) }

@@ -89,7 +89,7 @@ struct MeterPlan: Sendable {
         {
             throw MeterFileRefusal(
                 "all values of \(first.name) are negative: if they are consumption and no export, remove their signs",
-                first.channel.column.map { [.init(.export, $0, "")] } ?? [])
+                first.channel.column.map { [.init(.export, $0)] } ?? [])
         }
         let exported = roles.energy.isEmpty ? roles.exportedPower : roles.exportedEnergy
         conversion.hasExportColumn = !exported.isEmpty || roles.isExportOnly
@@ -136,15 +136,13 @@ struct MeterPlan: Sendable {
     }
 
     private static func checkLengthsAgree(_ parts: [Candidate]) throws(MeterFileRefusal) {
-        let lengths = parts.map(\.traits.lengthsMs)
-        guard
+        guard let first = parts.first, !first.traits.lengthsMs.isEmpty,
             let odd = parts.first(where: {
-                $0.traits.lengthsMs.isDisjoint(with: lengths[0]) && !lengths[0].isEmpty
-                    && $0.channel.meter == parts[0].channel.meter
+                $0.traits.lengthsMs.isDisjoint(with: first.traits.lengthsMs) && $0.channel.meter == first.channel.meter
             })
         else { return }
         throw MeterFileRefusal(
-            "\(parts[0].name) and \(odd.name) have intervals of different lengths: choose one with --select, or give --export none"
+            "\(first.name) and \(odd.name) have intervals of different lengths: choose one with --select, or give --export none"
         )
     }
 

@@ -32,7 +32,7 @@ struct PlanReview {
             guard parts.isEmpty else {
                 throw MeterFileRefusal(
                     "\(used.name.cited) seems to repeat the totals of \(parts.map(\.name).cited) in each of their rows",
-                    (parts + [used]).map { .init(.usage, $0.name, "") })
+                    (parts + [used]).map { .init(.usage, $0.name) })
             }
         }
     }
@@ -75,15 +75,12 @@ struct PlanReview {
         let others = (rivals + roles.power.filter(\.hasEnergy)).filter {
             ![.exported, .generated].contains($0.meaning.direction)
         }
-        let choices =
-            others.compactMap { choice(of: [$0]) }
-            + recording.ignoredColumns.map { MeterFileRefusal.Choice(.usage, $0, "") }
+        let choices = others.compactMap { choice(of: [$0]) } + recording.ignoredColumns.map { .init(.usage, $0) }
         let exports = (roles.exportedEnergy + roles.exportedPower).contains(where: \.hasEnergy)
         // A column with a unit in its header is a meter, which may be idle.
         let isMeter = roles.main.contains { ChannelMeaning.unit(in: $0.channel.column ?? "") != nil }
         guard isDecided || isMeter || exports || choices.isEmpty else {
-            let own =
-                roles.main.flagValue.map { [MeterFileRefusal.Choice(roles.main[0].consumptionFlag, $0, "")] } ?? []
+            let own = roles.main.flagValue.map { [MeterFileRefusal.Choice(roles.main[0].consumptionFlag, $0)] } ?? []
             throw MeterFileRefusal(
                 "\(roles.main.names) amounts to 0 kWh, but other columns have values", choices.prefix(8) + own)
         }
@@ -166,8 +163,6 @@ struct PlanReview {
         guard other.channel.column == nil || other.channel.column == main.column else {
             return parts.choice(as: other.likelyForm)
         }
-        return other.channel.labels.first { !main.labels.contains($0) }.map {
-            .init(.select, options.choice(selecting: $0).value)
-        }
+        return other.channel.labels.first { !main.labels.contains($0) }.map { options.choice(selecting: $0) }
     }
 }

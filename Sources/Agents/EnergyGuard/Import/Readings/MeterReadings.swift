@@ -19,7 +19,6 @@ package struct MeterReadings: Sendable {
     private(set) var gaps = ReadingBuilder.Gaps()
     /// By floor.
     private(set) var missing: [Int: MissingTimes] = [:]
-    private(set) var withoutRegister = 0
     /// See ``ReadingBuilder/Output/heldSurplusKwh``.
     private(set) var heldSurplusKwh = 0.0
 
@@ -75,7 +74,6 @@ package struct MeterReadings: Sendable {
             row.reading.hasRegisterError || plan.expectsRegister && row.reading.kwh == nil
         else { return }
         row.reading.kwh = row.reading.kwh ?? -1
-        withoutRegister += 1
-        if withoutRegister <= Findings.namedMax { findings.warnings.append(Findings.withoutRegister(line: row.line)) }
+        findings.addWithoutRegister(line: row.line)
     }
 }

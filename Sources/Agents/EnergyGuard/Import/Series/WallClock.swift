@@ -4,16 +4,13 @@ import Wire
 /// Turns the local times of one meter's rows into moments. In the hour that comes twice, the order of the rows decides.
 struct WallClock: Sendable {
     /// The moment of a row.
-    struct Placement: Equatable {
+    struct Placement {
         var ms: Int64
         /// The row before turns out to belong at another moment.
         var correction: Correction?
     }
 
-    struct Correction: Equatable {
-        var fromMs: Int64
-        var toMs: Int64
-    }
+    typealias Correction = (fromMs: Int64, toMs: Int64)
 
     private let isNewestFirst: Bool
     private var last: (localMs: Int64, ms: Int64)?
@@ -58,7 +55,7 @@ struct WallClock: Sendable {
     private func correctionOfMidnight(before shownMs: Int64, in zone: CivilZone) -> Correction? {
         guard let midnight, midnight.isRepeated, let last, (midnight.localMs + 1..<last.localMs).contains(shownMs)
         else { return nil }
-        return zone.moments(localMs: midnight.localMs).first.map { Correction(fromMs: last.ms, toMs: $0) }
+        return zone.moments(localMs: midnight.localMs).first.map { (fromMs: last.ms, toMs: $0) }
     }
 
     private mutating func steadyOffsetMs(at localMs: Int64, in zone: CivilZone) -> Int64? {
@@ -111,6 +108,6 @@ struct WallClock: Sendable {
         guard !isNewestFirst, let last, zone.moments(localMs: last.localMs).count == 1,
             let earlierMs = zone.moments(localMs: last.localMs - 1).first
         else { return nil }
-        return Correction(fromMs: last.ms, toMs: earlierMs + 1)
+        return (fromMs: last.ms, toMs: earlierMs + 1)
     }
 }
