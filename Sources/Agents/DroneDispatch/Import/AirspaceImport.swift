@@ -42,22 +42,22 @@ struct AirspaceImport {
         return areas.flatMap { notesByArea[$0.id] ?? [] }.filter { seen.insert($0).inserted }
     }
 
-    /// Offers the fewest exceptions that open a charge point and make the city usable; nil if none do.
-    func offer(toOpen city: City) -> String? {
+    /// Offers the fewest exceptions that open a charge point and make the city usable, in one line; empty if none do.
+    func offer(toOpen city: City) -> [String] {
         let choices = city.chargePoints.compactMap { point -> Set<String>? in
             let ids = Set(city.airspace.areas(at: point.position).map(\.id))
             let needed = areas.filter { ids.contains($0.id) }.map { exceptionsByArea[Self.withoutID($0)] ?? [] }
             return needed.contains([]) ? nil : Set(needed.joined())
         }
-        guard let fewest = choices.min(by: { $0.count < $1.count }) else { return nil }
+        guard let fewest = choices.min(by: { $0.count < $1.count }) else { return [] }
         let rest = areas.filter { exceptionsByArea[Self.withoutID($0)]?.allSatisfy(fewest.contains) != true }
         let opened = city.with(areas: rest, rules: options.rules, atMs: options.nowMs)
-        return opened.problem ?? opened.coverageProblem == nil ? Self.offer(fewest.sorted()) : nil
+        return opened.problem ?? opened.coverageProblem == nil ? Self.offer(fewest.sorted()) : []
     }
 
-    private static func offer(_ exceptions: [String]) -> String? {
-        guard (1...offeredMax).contains(exceptions.count) else { return nil }
-        return "if you may fly there, add " + exceptions.map { "--except \($0.shellQuoted)" }.joined(separator: " ")
+    private static func offer(_ exceptions: [String]) -> [String] {
+        guard (1...offeredMax).contains(exceptions.count) else { return [] }
+        return ["if you may fly there, add " + exceptions.map { "--except \($0.shellQuoted)" }.joined(separator: " ")]
     }
 
     private func exception(for feature: GeoFeature, in path: String) -> String {
@@ -75,7 +75,7 @@ struct AirspaceImport {
         try file.forEachFeature(offering: offer) { feature, evidence, role throws(FileProblem) in
             if role == .information { report.add(feature, as: .information, notes: []) }
             guard role == .restriction else { return }
-            var reader = RestrictionReader(feature, defaultRadiusM: options.radiusM)
+            var reader = RestrictionReader(feature: feature, defaultRadiusM: options.radiusM)
             let first = areas.count
             let outcome = try add(feature, in: file.path, readBy: &reader)
             var notes = outcome.isKept ? feature.notes + reader.notes + reader.unreadNotes : []

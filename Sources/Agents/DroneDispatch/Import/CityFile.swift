@@ -26,11 +26,9 @@ package struct CityFile: Sendable {
             $0.isCity && !$0.isPresumedCity && $0.features.contains(where: \.evidence.isChargePoint)
         }
         guard hasCity || hasRadius && files.count == 1 else { return files }
-        return files.map { file in
-            var file = file
-            if file.isPresumedCity { file.isCity = false }
-            return file
-        }
+        var files = files
+        for index in files.indices where files[index].isPresumedCity { files[index].isCity = false }
+        return files
     }
 
     /// Reads a whole city from one file.
@@ -58,12 +56,10 @@ package struct CityFile: Sendable {
         throws(DocumentError)
     {
         var content: Content
-        do { content = try Self.read(open(), encoding) } catch {
-            throw DocumentError(key: path, problem: "\(error)", isFile: true)
-        }
-        guard !content.features.isEmpty else {
-            throw DocumentError(key: path, problem: "it has no features", isFile: true)
-        }
+        do {
+            content = try Self.read(open(), encoding)
+            guard !content.features.isEmpty else { throw FileProblem("it has no features") }
+        } catch { throw DocumentError(key: path, problem: "\(error)", isFile: true) }
         if !mappings.isEmpty { content.features = content.features.map { $0.applying(mappings) } }
         let evidence = content.features.map(RoleEvidence.init)
         self.path = path

@@ -72,8 +72,7 @@ package struct CityImport: Sendable {
             let covering = city.chargePoints.map(\.position).flatMap { [city] in city.airspace.areas(at: $0).reversed()
             }
             let notes = airspace.notes(on: covering).prefix(Self.refusalNotesMax).map(TerminalText.line)
-            let offer = airspace.offer(toOpen: city).map { [$0] } ?? []
-            throw refusal(([problem + hint] + notes + offer).joined(separator: "\n  "))
+            throw refusal(([problem + hint] + notes + airspace.offer(toOpen: city)).joined(separator: "\n  "))
         }
         let gap =
             isAllOutside ? ["the airspace lies around the city, and none in it: check that the file covers it"] : []
@@ -122,9 +121,9 @@ extension CityFile {
     }
 
     /// Passes each feature with its role to `body`, and then throws the problems of all features as one error.
-    /// `offer` returns a last line for the features that `body` has refused.
+    /// `offer` returns the last lines for the features that `body` has refused.
     func forEachFeature(
-        offering offer: ([GeoFeature]) -> String? = { _ in nil },
+        offering offer: ([GeoFeature]) -> [String] = { _ in [] },
         _ body: (GeoFeature, RoleEvidence, FeatureRole) throws(FileProblem) -> Void
     ) throws(DocumentError) {
         var problems: [String] = []
@@ -137,8 +136,7 @@ extension CityFile {
         }
         guard !problems.isEmpty else { return }
         let more = problems.count > Self.problemsMax ? ["and \(problems.count - Self.problemsMax) more"] : []
-        let last = offer(refused).map { [$0] } ?? []
-        let list = (problems.prefix(Self.problemsMax) + more + last).joined(separator: "\n  ")
+        let list = (problems.prefix(Self.problemsMax) + more + offer(refused)).joined(separator: "\n  ")
         throw DocumentError(key: path, problem: list, isFile: true)
     }
 }

@@ -41,18 +41,16 @@ struct FeatureProperties {
     struct Entry {
         let key: String
         let value: JSONValue
-        let field: Field?
+        var field: Field?
         /// The unit and the reference that end the name of a length, as in `floor_ft_agl`.
-        let suffixes: [String]
+        var suffixes: [String] = []
 
         /// The entry itself, or for an unknown object its members, named as in `limits.top`. A value with its unit stays whole.
         var leaves: [Entry] {
             guard field == nil, value["value"] == nil, case .object(let object)? = value.elements.first else {
                 return [self]
             }
-            return object.members.flatMap {
-                Entry(key: "\(key).\($0.name)", value: $0.value, field: nil, suffixes: []).leaves
-            }
+            return object.members.flatMap { Entry(key: "\(key).\($0.name)", value: $0.value).leaves }
         }
 
         /// The value as text. Of an ED-318 text in several languages it is the first.
@@ -62,7 +60,9 @@ struct FeatureProperties {
     /// The entries that have a value, in the order of precedence.
     private(set) var entries: [Entry] = []
 
-    init() {}
+    private init(entries: [Entry]) { self.entries = entries }
+
+    init(texts: [(String, String)] = []) { for (key, text) in texts { add(key, .string(text)) } }
 
     /// Takes the members of an object, apart from the named ones.
     init(_ object: JSONValue?, except: Set<String> = []) {
@@ -86,11 +86,7 @@ struct FeatureProperties {
                 suffixes: length == nil ? [] : Array(words.dropFirst(stem.count))))
     }
 
-    static func isKnown(_ name: String) -> Bool {
-        var probe = Self()
-        probe.add(name, .bool(true))
-        return probe.entries.first?.field != nil
-    }
+    static func isKnown(_ name: String) -> Bool { Self(texts: [(name, "1")]).entries.first?.field != nil }
 
     /// Gives the mapped properties their meanings, and precedence over the others.
     func applying(_ mappings: [PropertyMapping]) -> Self {
@@ -110,11 +106,7 @@ struct FeatureProperties {
     }
 
     /// These properties, and those of `other` where these are silent.
-    func falling(backOn other: Self) -> Self {
-        var merged = self
-        merged.entries += other.entries
-        return merged
-    }
+    func falling(backOn other: Self) -> Self { Self(entries: entries + other.entries) }
 
     subscript(_ field: Field) -> Entry? { entries.first { $0.field == field } }
 

@@ -33,9 +33,9 @@ struct GeoFeature {
 
     /// The position in the file, from 1.
     let number: Int
-    let properties: FeatureProperties
+    private(set) var properties: FeatureProperties
     /// Never empty. A failure refuses the file only if the feature is needed.
-    let parts: Result<[Part], FileProblem>
+    private(set) var parts: Result<[Part], FileProblem>
     /// The reader's doubts, for the report.
     var notes: [String] = []
     /// Where a feature with unreadable parts lies, as far as its file shows that.
@@ -43,20 +43,20 @@ struct GeoFeature {
     /// The largest loop in a border that the precision of its format explains.
     var faultMaxM = BorderRepair.faultMaxM
 
-    init(number: Int, properties: FeatureProperties, reading read: () throws(FileProblem) -> [Part]) {
+    init(number: Int, properties: FeatureProperties, parts: Result<[Part], FileProblem>) {
         self.number = number
         self.properties = properties
-        parts = Result(catching: read).flatMap { parts in
+        self.parts = parts.flatMap { parts in
             parts.isEmpty ? .failure(FileProblem("it has no geometry")) : .success(Self.withoutLabels(parts))
         }
     }
 
     func applying(_ mappings: [PropertyMapping]) -> GeoFeature {
-        var mapped = GeoFeature(number: number, properties: properties.applying(mappings)) {
-            () throws(FileProblem) -> [Part] in
-            try parts.get().map { Part(shape: $0.shape, properties: $0.properties.applying(mappings)) }
+        var mapped = self
+        mapped.properties = properties.applying(mappings)
+        mapped.parts = parts.map { parts in
+            Self.withoutLabels(parts.map { Part(shape: $0.shape, properties: $0.properties.applying(mappings)) })
         }
-        (mapped.notes, mapped.roughExtent, mapped.faultMaxM) = (notes, roughExtent, faultMaxM)
         return mapped
     }
 

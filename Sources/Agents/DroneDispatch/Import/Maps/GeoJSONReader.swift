@@ -34,9 +34,11 @@ struct GeoJSONReader {
             // ED-269 has its properties beside the geometry. The id of a GeoJSON feature is often only a row number.
             let outer = FeatureProperties(item, except: Self.structure.union(item["properties"] == nil ? [] : ["id"]))
             let properties = FeatureProperties(item["properties"]).falling(backOn: outer)
-            return GeoFeature(number: index + 1, properties: properties) { () throws(FileProblem) in
-                try parts(item["geometry"] ?? (item["coordinates"] == nil ? .null : item), in: system(of: item))
+            let found = Result { () throws(FileProblem) -> [GeoFeature.Part] in
+                let geometry = item["geometry"] ?? (item["coordinates"] == nil ? .null : item)
+                return try parts(geometry, in: Self.system(of: item) ?? system)
             }
+            return GeoFeature(number: index + 1, properties: properties, parts: found)
         }
     }
 
@@ -45,7 +47,9 @@ struct GeoJSONReader {
 
     /// The file's `bbox`, with or without heights.
     var box: GeoBounds? {
-        guard let numbers = root["bbox"].flatMap(Self.numbers), numbers.count == 4 || numbers.count == 6,
+        let elements = root["bbox"]?.elements ?? []
+        let numbers = elements.compactMap(Self.number)
+        guard numbers.count == elements.count, numbers.count == 4 || numbers.count == 6,
             let low = try? system.point(x: numbers[0], y: numbers[1]),
             let high = try? system.point(x: numbers[numbers.count / 2], y: numbers[numbers.count / 2 + 1])
         else { return nil }
@@ -65,10 +69,6 @@ struct GeoJSONReader {
         }
     }
 
-    private func system(of item: JSONValue) throws(FileProblem) -> CoordinateSystem {
-        try Self.system(of: item) ?? system
-    }
-
     private static func system(of value: JSONValue) throws(FileProblem) -> CoordinateSystem? {
         guard let crs = value["crs"], crs != .null else { return nil }
         let name = crs["properties"]?["name"] ?? crs["properties"]?["code"] ?? crs
@@ -82,16 +82,14 @@ struct GeoJSONReader {
             var own = FeatureProperties(member, except: Self.structure.union(["type"]))
             // ED-318 defines metres as the unit of a layer that names none, and of every radius.
             if member["layer"] != nil, own[.unit] == nil { own.add("uom", .string("m")) }
-            if member["extent"] != nil { own.add("radius_unit", .string("m")) }
             // Readers of ED-269 disagree on whether a radius has the unit of the limits. Metres make the larger circle.
-            if member["horizontalProjection"] != nil { own.add("radius_unit", .string("m")) }
-            let found: [GeoFeature.Part]
+            if member["extent"] ?? member["horizontalProjection"] != nil { own.add("radius_unit", .string("m")) }
             if let nested = member["geometries"] ?? member["horizontalProjection"] {
-                found = try parts(nested, in: system)
+                let found = try parts(nested, in: system)
+                all += found.map { GeoFeature.Part(shape: $0.shape, properties: $0.properties.falling(backOn: own)) }
             } else {
-                found = try Self.shapes(member, in: system).map { GeoFeature.Part(shape: $0) }
+                all += try Self.shapes(member, in: system).map { GeoFeature.Part(shape: $0, properties: own) }
             }
-            all += found.map { GeoFeature.Part(shape: $0.shape, properties: $0.properties.falling(backOn: own)) }
         }
         return all
     }
@@ -125,11 +123,6 @@ struct GeoJSONReader {
             throw FileProblem("a position is not [longitude, latitude]")
         }
         return try system.point(x: x, y: y)
-    }
-
-    private static func numbers(_ value: JSONValue) -> [Double]? {
-        let numbers = value.elements.compactMap(number)
-        return numbers.count == value.elements.count ? numbers : nil
     }
 
     private static func number(_ value: JSONValue) -> Double? { value.scalarText.flatMap { Double($0) } }

@@ -21,9 +21,7 @@ struct KMLReader {
 
     private(set) var features: [GeoFeature] = []
     /// The documents of a KMZ, in small letters. All of them are read, so a link to one loses nothing.
-    private let documents: Set<String>
-
-    init(documents: Set<String> = []) { self.documents = documents }
+    var documents: Set<String> = []
 
     /// Adds the features of a document in UTF-8.
     mutating func read(_ text: [UInt8]) throws {
@@ -66,39 +64,29 @@ struct KMLReader {
                 // The folder's name may be the only sign that its placemarks are restrictions.
                 if element.name == "Folder", let name = element["name"] { context.add("folder", .string(name.text)) }
                 collect(in: element, inheriting: context)
-            case "Placemark": add(element, context) { () throws(FileProblem) in try Self.parts(of: element) }
+            case "Placemark": add(element, context, Result { () throws(FileProblem) in try Self.parts(of: element) })
             case "NetworkLink" where !documents.contains(link.lowercased()):
-                add(element, context) { () throws(FileProblem) in
-                    throw FileProblem("it is only a link to \(link): download that file and give it instead")
-                }
-            case "GroundOverlay":
-                add(element, context) { () throws(FileProblem) in
-                    throw FileProblem("it is a picture, and has no border")
-                }
+                let problem = FileProblem("it is only a link to \(link): download that file and give it instead")
+                add(element, context, .failure(problem))
+            case "GroundOverlay": add(element, context, .failure(FileProblem("it is a picture, and has no border")))
             default: break
             }
         }
     }
 
     private mutating func add(
-        _ element: Element, _ context: FeatureProperties, reading parts: () throws(FileProblem) -> [GeoFeature.Part]
+        _ element: Element, _ context: FeatureProperties, _ parts: Result<[GeoFeature.Part], FileProblem>
     ) {
-        var properties = FeatureProperties()
-        for name in ["name", "description"] { properties.add(name, .string(element[name]?.text ?? "")) }
-        for data in element["ExtendedData"]?.find(["Data", "SimpleData"]) ?? [] {
-            properties.add(data.key ?? "", .string((data["value"] ?? data).text))
-        }
+        let own = ["name", "description"].map { ($0, element[$0]?.text ?? "") }
+        let data = element["ExtendedData"]?.find(["Data", "SimpleData"]) ?? []
+        let properties = FeatureProperties(texts: own + data.map { ($0.key ?? "", ($0["value"] ?? $0).text) })
         features.append(
-            GeoFeature(number: features.count + 1, properties: properties.falling(backOn: context), reading: parts))
+            GeoFeature(number: features.count + 1, properties: properties.falling(backOn: context), parts: parts))
     }
 
     /// Only a direct child counts: the time span inside a `LookAt` belongs to the camera.
     private static func timeSpan(of element: Element) -> FeatureProperties? {
-        element["TimeSpan"].map { span in
-            var properties = FeatureProperties()
-            for limit in span.children { properties.add(limit.name, .string(limit.text)) }
-            return properties
-        }
+        element["TimeSpan"].map { FeatureProperties(texts: $0.children.map { ($0.name, $0.text) }) }
     }
 
     private static func parts(of placemark: Element) throws(FileProblem) -> [GeoFeature.Part] {
@@ -119,14 +107,12 @@ struct KMLReader {
 
     /// The heights between which a volume is drawn, if all of its faces measure them alike.
     private static func layer(of geometries: [Element]) throws(FileProblem) -> FeatureProperties {
-        var layer = FeatureProperties()
         let modes = Set(geometries.map { $0["extrude"]?.text == "1" ? nil : $0["altitudeMode"]?.text })
         guard let reference = modes == ["absolute"] ? "AMSL" : modes == ["relativeToGround"] ? "AGL" : nil else {
-            return layer
+            return FeatureProperties()
         }
         let heights = try geometries.map(tuples).joined().map { $0.count > 2 ? $0[2] : 0 }
-        layer.add("lower", .string("\(Int64(max(0, min(heights.min() ?? 0, 1e6)))) m \(reference)"))
-        return layer
+        return FeatureProperties(texts: [("lower", "\(Int64(max(0, min(heights.min() ?? 0, 1e6)))) m \(reference)")])
     }
 
     private static func shape(_ geometry: Element) throws(FileProblem) -> GeoFeature.Shape {

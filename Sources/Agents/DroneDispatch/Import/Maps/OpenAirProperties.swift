@@ -18,14 +18,12 @@ enum OpenAirProperties {
 
     /// - Parameter outline: nil for an airspace that may hold the records of the next one too.
     static func properties(of records: [OpenAirReader.Record], outline: [GeoPoint]?) -> FeatureProperties {
-        var properties = FeatureProperties()
-        for record in records {
-            let isHeight = record.code == "AL" || record.code == "AH"
-            properties.add(names[record.code] ?? record.code, .string(isHeight ? height(record.value) : record.value))
+        let written = records.map { _, code, value in
+            (names[code] ?? code, code == "AL" || code == "AH" ? height(value) : value)
         }
         // Feet and sea level are the format's defaults, and the lowest reading of a floor.
-        properties.add("lower_unit", .string("ft"))
-        for name in ["lower_reference", "upper_reference"] { properties.add(name, .string("msl")) }
+        let defaults = [("lower_unit", "ft"), ("lower_reference", "msl"), ("upper_reference", "msl")]
+        var properties = FeatureProperties(texts: written + defaults)
         if let ceiling = properties[.upper].flatMap({ Length($0, unit: nil) }),
             ceiling.reference != .ground || ceiling.value >= bareCeilingMinFt
         {

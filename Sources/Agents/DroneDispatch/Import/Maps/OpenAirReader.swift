@@ -48,8 +48,6 @@ struct OpenAirReader {
         }
     }
 
-    private init(center: GeoPoint? = nil) { self.center = center }
-
     /// A semicolon begins a comment too, except in a name.
     private static func withoutComment(_ line: Substring) -> Substring {
         let isName = line.hasPrefix("AN")
@@ -82,17 +80,11 @@ struct OpenAirReader {
         }
         let properties = OpenAirProperties.properties(
             of: records.filter(Self.isProperty), outline: isOneAirspace ? border : nil)
-        var feature = GeoFeature(number: number, properties: properties) {
-            () throws(FileProblem) -> [GeoFeature.Part] in
-            if let fault {
-                throw FileProblem(
-                    "line \(fault.line) is not valid OpenAir here: \(fault.code.prefix(20)) \(fault.value.prefix(80))")
-            }
-            guard border.count <= Self.cornersMax else {
-                throw FileProblem("it has more than \(Self.cornersMax) corners")
-            }
-            return parts
-        }
+        let problem =
+            fault.map { "line \($0.line) is not valid OpenAir here: \($0.code.prefix(20)) \($0.value.prefix(80))" }
+            ?? (border.count > Self.cornersMax ? "it has more than \(Self.cornersMax) corners" : nil)
+        var feature = GeoFeature(
+            number: number, properties: properties, parts: problem.map { .failure(FileProblem($0)) } ?? .success(parts))
         feature.notes = notes.sorted()
         feature.faultMaxM = Self.faultMaxM
         if case .failure = feature.parts { feature.roughExtent = roughExtent(of: records.filter(Self.mayDraw)) }
@@ -130,19 +122,17 @@ struct OpenAirReader {
 
     private var parts: [GeoFeature.Part] {
         var parts = circles
-        if border.count == 2 {
-            parts.append(GeoFeature.Part(shape: .line(border)))
-        } else if !border.isEmpty {
-            parts.append(GeoFeature.Part(shape: .polygon(GeoPolygon(border), holes: [])))
+        if !border.isEmpty {
+            parts.append(
+                GeoFeature.Part(shape: border.count == 2 ? .line(border) : .polygon(GeoPolygon(border), holes: [])))
         }
         if !airway.isEmpty { parts.append(Self.part(.line(airway), radiusM: widthM.map { $0 / 2 })) }
         return parts
     }
 
     private static func part(_ shape: GeoFeature.Shape, radiusM: Double?) -> GeoFeature.Part {
-        var part = GeoFeature.Part(shape: shape)
-        if let radiusM { part.properties.add("radius_m", .string("\(Int(radiusM.rounded(.up)))")) }
-        return part
+        let texts = radiusM.map { [("radius_m", "\(Int($0.rounded(.up)))")] } ?? []
+        return GeoFeature.Part(shape: shape, properties: FeatureProperties(texts: texts))
     }
 
     /// Returns false for a record that is unknown or malformed, or that lacks its centre.

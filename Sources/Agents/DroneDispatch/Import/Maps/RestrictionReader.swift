@@ -6,19 +6,14 @@ import Tables
 struct RestrictionReader {
     /// The doubts, for the report.
     private(set) var notes: [String] = []
-    private let feature: GeoFeature
-    private let defaultRadiusM: Double?
+    let feature: GeoFeature
+    /// Applies to the points and lines that have no radius.
+    let defaultRadiusM: Double?
 
     /// A smaller number may be kilometres, miles or degrees.
     private static let bareRadiusMinM = 50.0
     /// How far below its nominal height a flight level lies in a deep low.
     private static let pressureSlackM = 500.0
-
-    /// `defaultRadiusM` applies to the points and lines that have no radius.
-    init(_ feature: GeoFeature, defaultRadiusM: Double?) {
-        self.feature = feature
-        self.defaultRadiusM = defaultRadiusM
-    }
 
     /// Returns one area for each altitude band of the feature.
     mutating func areas(id: String) throws(FileProblem) -> [NoFlyArea] {

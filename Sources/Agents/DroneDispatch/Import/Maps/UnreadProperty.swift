@@ -48,8 +48,7 @@ struct UnreadProperty {
         key = String(entry.key.prefix(80))
         let name = Words(entry.key)
         let suffixes = name.list.dropFirst().suffix(1).filter(Length.isQualifier)
-        let whole = Length(
-            FeatureProperties.Entry(key: key, value: entry.value, field: nil, suffixes: suffixes), unit: nil)
+        let whole = Length(FeatureProperties.Entry(key: key, value: entry.value, suffixes: suffixes), unit: nil)
         let namesLength = name.has(Self.lengths)
         let isTime = name.has(Self.times) || hasTime
         let length = whole ?? Self.length(within: text, suffixes: suffixes, needsUnit: !namesLength || isTime)
@@ -73,8 +72,7 @@ struct UnreadProperty {
             word.first?.isNumber == true ? word.split { "-–".contains($0) } : [word]
         }
         func read(_ candidate: String) -> Length? {
-            Length(
-                FeatureProperties.Entry(key: "", value: .string(candidate), field: nil, suffixes: suffixes), unit: nil)
+            Length(FeatureProperties.Entry(key: "", value: .string(candidate), suffixes: suffixes), unit: nil)
         }
         func metres(_ length: Length) -> Double { length.value * (length.unitM ?? 1) }
         let found = words.indices.filter { words[$0].first?.isNumber == true }.compactMap { index in

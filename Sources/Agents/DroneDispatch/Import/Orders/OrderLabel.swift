@@ -129,9 +129,6 @@ struct OrderLabel {
         if meanings.isEmpty, unit == nil { return nil }
     }
 
-    /// Whether a column's name states that its times are in UTC.
-    static func saysUTC(_ name: String) -> Bool { Words(name).has("utc gmt") }
-
     /// Whether a cell below a header of this label can be its unit.
     func hasUnit(_ cell: String) -> Bool {
         has(.latitude, .longitude)

@@ -31,14 +31,13 @@ struct OrderTable: Sendable {
         let hasOwnUnits = !columns[.weightUnit].isEmpty || columns[.weight].first?.unit != nil
         let unit = hasOwnUnits ? "the unit of each row" : weightUnit?.rawValue ?? "kg, since the column names no unit"
         let cut = table.shortLastCell.map { "the file may be truncated: it ends in the short cell \($0.quoted)" }
+        let origin = options.origin.map { "\($0.latitude),\($0.longitude) is the origin of each order without one" }
         let weights =
             (columns[.weight].isEmpty ? [] : ["weights in \(unit)"])
             + (options.weightKg.map { ["\($0) kg for each order without a weight"] } ?? [])
         return ["\(table.format), rows: \(table.rowCount), \(weights.joined(separator: ", "))"]
             + columns.summary(of: table)
-            + [options.origin.map { "\($0.latitude),\($0.longitude) is the origin of each order without one" }]
-            .compactMap(\.self)
-            + [timeDoubt.map { "times are read as seconds; \($0)" }, cut].compactMap(\.self)
+            + [origin, timeDoubt.map { "times are read as seconds; \($0)" }, cut].compactMap(\.self)
     }
 
     func demand(in row: TableRow) throws(FileProblem) -> DeliveryDemand {

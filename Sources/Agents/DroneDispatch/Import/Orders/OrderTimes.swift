@@ -19,13 +19,9 @@ struct OrderTimes {
         var offsetSeconds: Int?
         var isElapsed = false
 
-        init(day: Int64? = nil, clockMs: Int64? = nil, offsetSeconds: Int? = nil) {
-            (self.day, self.clockMs, self.offsetSeconds) = (day, clockMs, offsetSeconds)
-        }
-
-        init(ms: Int64, offsetSeconds: Int?) {
+        static func at(ms: Int64, offsetSeconds: Int?) -> Self {
             let day = CivilTime.floorDivide(ms, CivilTime.dayMs)
-            self.init(day: day, clockMs: ms - day * CivilTime.dayMs, offsetSeconds: offsetSeconds)
+            return Self(day: day, clockMs: ms - day * CivilTime.dayMs, offsetSeconds: offsetSeconds)
         }
     }
 
@@ -76,7 +72,7 @@ struct OrderTimes {
             // Rows may be in any order within half a day.
             if ms < lastOfDayMs - CivilTime.dayMs / 2 { ms += CivilTime.dayMs }
             lastOfDayMs = ms
-            stamp = Stamp(ms: firstDay * CivilTime.dayMs + ms, offsetSeconds: stamp.offsetSeconds)
+            stamp = Stamp.at(ms: firstDay * CivilTime.dayMs + ms, offsetSeconds: stamp.offsetSeconds)
         }
         return try instant(stamp)
     }
@@ -134,7 +130,7 @@ struct OrderTimes {
         _ field: OrderField, _ column: TableColumn, in row: TableRow
     ) throws(FileProblem) -> (start: Stamp, end: Stamp?) {
         let text = row[column.index]
-        let number = column.measurement(in: row).flatMap { $0.unit.isEmpty ? $0.value : nil }
+        let number = column.number(in: row)
         // Eight digits are a date such as 20260318 only if the whole column is.
         let isCount = number != nil && (columns.units[field] != nil || column.dates.days < column.numbers)
         guard !isCount, let date = DateText(text) else {
@@ -148,10 +144,9 @@ struct OrderTimes {
         var start = try stamp(date.start, text)
         // A workbook gives midnight to dates without a time.
         if start.day != nil, start.offsetSeconds == nil, !column.dates.hasTimeOfDay { start.clockMs = nil }
-        if start.offsetSeconds == nil, OrderLabel.saysUTC(column.name) { start.offsetSeconds = 0 }
-        guard var end = try date.end.map({ (end) throws(FileProblem) in try stamp(end, text) }) else {
-            return (start, nil)
-        }
+        if start.offsetSeconds == nil, Words(column.name).has("utc gmt") { start.offsetSeconds = 0 }
+        guard let writtenEnd = date.end else { return (start, nil) }
+        var end = try stamp(writtenEnd, text)
         // The end of `2026-03-18 08:00-10:00` reads as an offset too.
         let isOffset = end.day == nil && end.clockMs == date.start.offsetSeconds.map { Int64($0) * -1_000 }
         guard field == .window else {
@@ -180,9 +175,9 @@ struct OrderTimes {
 
     /// Seconds from any start or since 1970, milliseconds since 1970, or a spreadsheet's days.
     private func stamp(_ number: Double, unit: String?) -> Stamp? {
-        if unit == "days" { return SerialDate.localMs(number).map { Stamp(ms: $0, offsetSeconds: nil) } }
+        if unit == "days" { return SerialDate.localMs(number).map { Stamp.at(ms: $0, offsetSeconds: nil) } }
         guard abs(number) < 1e13 else { return nil }
-        var stamp = Stamp(ms: Int64((abs(number) < 1e12 ? number * 1_000 : number).rounded()), offsetSeconds: 0)
+        var stamp = Stamp.at(ms: Int64((abs(number) < 1e12 ? number * 1_000 : number).rounded()), offsetSeconds: 0)
         stamp.isElapsed = number < 1e9
         return stamp
     }
