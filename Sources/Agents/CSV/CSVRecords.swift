@@ -3,14 +3,6 @@
 /// A quote opens a field only at the field's start, so `5" pipe` is plain text. A field may span lines only if its closing
 /// quote is followed by a separator or a line end. Otherwise one stray quote would swallow the rows below it.
 package struct CSVRecords: Sequence, IteratorProtocol {
-    /// Where a record begins.
-    struct Position {
-        /// Offset in the UTF-8 text.
-        var offset = 0
-        /// Line number, from 1.
-        var line = 1
-    }
-
     /// One row of a table.
     package struct Record: Sendable {
         /// The line on which the record begins, from 1.
@@ -57,38 +49,40 @@ package struct CSVRecords: Sequence, IteratorProtocol {
 
     private var text: [UInt8]
     private let separator: UInt8
-    private var position = Position()
+    /// The offset of the next byte to read, and its line from 1.
+    private var position = 0
+    private var line = 1
 
     /// Reads UTF-8, which ``append(_:)`` may continue.
     package init(_ text: [UInt8] = [], separator: UInt8) { (self.text, self.separator) = (text, separator) }
 
     /// The bytes that have not been read. A caller that streams keeps this above the length of the longest record.
-    package var bytesAhead: Int { text.count - position.offset }
+    package var bytesAhead: Int { text.count - position }
 
     /// Adds text at the end, and drops the text that has been read.
     package mutating func append(_ more: [UInt8]) {
-        text.removeFirst(position.offset)
-        position.offset = 0
+        text.removeFirst(position)
+        position = 0
         text += more
     }
 
     /// Reads the next record; nil at the end of the text.
     package mutating func next() -> Record? {
-        guard position.offset < text.count else { return nil }
-        var record = Record(line: position.line)
+        guard position < text.count else { return nil }
+        var record = Record(line: line)
         record.fields.reserveCapacity(8)
         while true {
             readField(into: &record)
-            guard position.offset < text.count, text[position.offset] == separator else { break }
-            position.offset += 1
+            guard position < text.count, text[position] == separator else { break }
+            position += 1
         }
-        record.isTerminated = position.offset < text.count
-        skipLineEnd()
+        record.isTerminated = position < text.count
+        (position, line) = (position + lineEndLength(at: position), line + 1)
         return record
     }
 
     private mutating func readField(into record: inout Record) {
-        let opening = offset(afterPaddingAt: position.offset)
+        let opening = offset(afterPaddingAt: position)
         guard opening < text.count, text[opening] == Self.quote else {
             return record.fields.append(Self.trimmed(readUnquoted()))
         }
@@ -98,7 +92,7 @@ package struct CSVRecords: Sequence, IteratorProtocol {
             record.hasUnclosedQuote = true
             return record.fields.append(Self.trimmed(readUnquoted()))
         }
-        position = Position(offset: quoted.end, line: position.line + quoted.lineBreaks)
+        (position, line) = (quoted.end, line + quoted.lineBreaks)
         record.fields.append(Self.trimmed(quoted.content + readUnquoted()))
     }
 
@@ -126,13 +120,9 @@ package struct CSVRecords: Sequence, IteratorProtocol {
     }
 
     private mutating func readUnquoted() -> ArraySlice<UInt8> {
-        let start = position.offset
-        while !isFieldEnd(position.offset) { position.offset += 1 }
-        return text[start..<position.offset]
-    }
-
-    private mutating func skipLineEnd() {
-        position = Position(offset: position.offset + lineEndLength(at: position.offset), line: position.line + 1)
+        let start = position
+        while !isFieldEnd(position) { position += 1 }
+        return text[start..<position]
     }
 
     private func isFieldEnd(_ offset: Int) -> Bool {

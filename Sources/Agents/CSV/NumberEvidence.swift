@@ -1,18 +1,8 @@
 /// What the numbers of one column show about their decimal mark.
 package struct NumberEvidence: Sendable {
-    /// How a column's numbers are read.
-    package struct Verdict: Sendable {
-        /// Nil if nothing shows what a comma means.
-        package var marks: NumberText.Marks?
-        /// A number such as `1.250`, if nothing in the table shows whether its mark is decimal.
-        package var unclearExample: String?
-
-        /// Creates a verdict.
-        package init(marks: NumberText.Marks? = nil, unclearExample: String? = nil) {
-            self.marks = marks
-            self.unclearExample = unclearExample
-        }
-    }
+    /// How a column's numbers are read. `marks` is nil if nothing shows what a comma means. `unclearExample` is a number such as
+    /// `1.250`, if nothing in the table shows whether its mark is decimal.
+    package typealias Verdict = (marks: NumberText.Marks?, unclearExample: String?)
 
     private var hasDecimalPoint = false
     private var hasDecimalComma = false
@@ -42,18 +32,15 @@ package struct NumberEvidence: Sendable {
         var proofs = columns.map(\.proven)
         if proofs.allSatisfy({ $0 == nil }) { proofs = columns.map { $0.provenByCounting(isCommaSeparated) } }
         let (hasCommas, hasPoints) = (proofs.contains(.comma), proofs.contains(.point))
-        return zip(columns, proofs).map { column, proof in
-            if let proof { return Verdict(marks: proof) }
+        return zip(columns, proofs).map { column, proof -> Verdict in
+            if let proof { return (proof, nil) }
             // The column's own `980` beside `1,190` outweighs the decimal commas of the others.
-            if column.provenByCounting(isCommaSeparated) == .point { return Verdict(marks: .point) }
-            if hasCommas { return Verdict(marks: !hasPoints || column.unclearComma != nil ? .comma : .point) }
-            if hasPoints { return Verdict(marks: .point) }
-            if let example = column.unclearComma, !isCommaSeparated {
-                return Verdict(marks: .comma, unclearExample: example)
-            }
+            if column.provenByCounting(isCommaSeparated) == .point { return (.point, nil) }
+            if hasCommas { return (!hasPoints || column.unclearComma != nil ? .comma : .point, nil) }
+            if hasPoints { return (.point, nil) }
+            if let example = column.unclearComma, !isCommaSeparated { return (.comma, example) }
             // A whole number of four digits would have had the point, too.
-            return Verdict(
-                unclearExample: column.unclearComma ?? (column.largestWhole < 1_000 ? column.unclearPoint : nil))
+            return (nil, column.unclearComma ?? (column.largestWhole < 1_000 ? column.unclearPoint : nil))
         }
     }
 

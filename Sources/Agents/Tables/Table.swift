@@ -58,7 +58,7 @@ package struct Table: Sendable {
         let verdicts = NumberEvidence.verdicts(
             columns.map(\.evidence), isCommaSeparated: separator == UInt8(ascii: ","))
         for (index, verdict) in verdicts.enumerated() {
-            columns[index].verdict = marks.map { NumberEvidence.Verdict(marks: $0) } ?? verdict
+            columns[index].verdict = marks == nil ? verdict : (marks, nil)
         }
     }
 

@@ -22,7 +22,7 @@ package struct TableColumn: Sendable {
     /// How often a cell differs from the one above it.
     package private(set) var changes = 0
     /// How the numbers are read.
-    package internal(set) var verdict = NumberEvidence.Verdict()
+    package internal(set) var verdict: NumberEvidence.Verdict = (nil, nil)
     /// What the numbers that are stored as text show.
     package private(set) var evidence = NumberEvidence()
 

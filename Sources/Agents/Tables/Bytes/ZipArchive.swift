@@ -3,8 +3,6 @@ import CMinizip
 /// A ZIP archive whose entries are inflated in chunks, within ``TableLimits/expandedBytes(ofArchiveBytes:)``.
 package struct ZipArchive: Sendable {
     private struct Entry {
-        /// In small letters, and unique: a repeated name ends in the number of its entry.
-        var path: String
         var position: unz64_file_pos
         var size: Int
         /// See ``ZipArchive/zip64Fields(ofEntryAt:in:)``.
@@ -12,9 +10,8 @@ package struct ZipArchive: Sendable {
     }
 
     private let source: ByteSource
-    private var entries: [Entry] = []
-    /// The index of each entry by its path.
-    private var places: [String: Int] = [:]
+    /// By path in small letters. A repeated name ends in the number of its entry.
+    private var entries: [String: Entry] = [:]
 
     /// Reads the archive's directory.
     package init(_ source: ByteSource) throws {
@@ -42,9 +39,8 @@ package struct ZipArchive: Sendable {
                     throw FileProblem("the archive has more than \(TableLimits.archiveEntries) entries")
                 }
                 var path = Self.path(name.prefix { $0 != 0 }.map(UInt8.init(bitPattern:)))
-                while places[path] != nil { path += " (\(count))" }
-                places[path] = entries.count
-                entries.append(Entry(path: path, position: position, size: size, fields: fields))
+                while entries[path] != nil { path += " (\(count))" }
+                entries[path] = Entry(position: position, size: size, fields: fields)
                 status = unzGoToNextFile(handle)
             }
             guard status == UNZ_END_OF_LIST_OF_FILE else { throw Self.damaged }
@@ -99,12 +95,10 @@ package struct ZipArchive: Sendable {
     }
 
     /// The paths of all entries, in small letters and sorted.
-    package var paths: [String] { entries.map(\.path).sorted() }
+    package var paths: [String] { entries.keys.sorted() }
 
     /// Whether an entry has this path, in any case.
-    package func contains(_ path: String) -> Bool { entry(at: path) != nil }
-
-    private func entry(at path: String) -> Entry? { places[path.lowercased()].map { entries[$0] } }
+    package func contains(_ path: String) -> Bool { entries[path.lowercased()] != nil }
 
     /// The inflated bytes of an entry.
     package func contents(of path: String) -> some ChunkSource { Contents(archive: self, path: path) }
@@ -120,7 +114,7 @@ package struct ZipArchive: Sendable {
 
     /// MiniZip inflates no more than the directory declares, and the checksum then exposes an entry that is longer.
     private func scan(_ path: String, progress: ByteSource.Progress, _ body: ([UInt8]) throws -> Bool) throws {
-        guard var entry = entry(at: path) else { throw FileProblem("the file is damaged: it lacks \(path)") }
+        guard var entry = entries[path.lowercased()] else { throw FileProblem("the file is damaged: it lacks \(path)") }
         try Self.withHandle(source, fields: entry.fields) { handle in
             guard unzGoToFilePos64(handle, &entry.position) == UNZ_OK, unzOpenCurrentFile(handle) == UNZ_OK else {
                 throw Self.damaged

@@ -36,13 +36,6 @@ package struct DateText: Sendable {
         /// The offset from UTC, if it is written.
         package var offsetSeconds: Int?
 
-        /// Creates a stamp from its parts.
-        package init(day: Day? = nil, clockMs: Int64? = nil, offsetSeconds: Int? = nil) {
-            self.day = day
-            self.clockMs = clockMs
-            self.offsetSeconds = offsetSeconds
-        }
-
         /// Milliseconds since 1970 as if the clock showed UTC; nil without a date that exists in this order.
         package func localMs(_ order: Order) -> Int64? {
             day?.number(order).map { $0 * CivilTime.dayMs + (clockMs ?? 0) }

@@ -25,10 +25,6 @@ package enum FileFormat: Sendable {
         self = isJSON ? .json : text.starts(with: "<".utf8) ? .xml : .text
     }
 
-    static func firstCharacter(of source: ByteSource) throws(FileProblem) -> UInt8? {
-        try source.read(at: 0, length: 4_096).first { $0 > 0x20 }
-    }
-
     static func isBinary(_ head: [UInt8]) -> Bool {
         head.starts(with: zipSignature) || unreadable.contains { head.starts(with: $0.signature) }
     }

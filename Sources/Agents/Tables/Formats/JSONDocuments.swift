@@ -54,7 +54,7 @@ package struct JSONDocuments: Sendable {
     }
 
     private static func startsWithArray(_ source: ByteSource) -> Bool {
-        (try? FileFormat.firstCharacter(of: source)) == UInt8(ascii: "[")
+        (try? source.read(at: 0, length: 4_096))?.first { $0 > 0x20 } == UInt8(ascii: "[")
     }
 
     private static func longestArrayOfObjects(in value: JSONValue) -> [JSONValue] {
