@@ -172,7 +172,8 @@ struct MeterFileInferenceTests {
         let text =
             table(header, [(1, "7,12,2,9,230"), (0, "7,10,2,9,230"), (0, "3,,25,99,231")])
             + "noon,3,1,1,1,1\n1793494800,3,5,1,4,229\n"
-        let file = try MeterFile(ByteSource(Array(text.utf8)), options: MeterFileOptions(zone: .utc), nowMs: MeterFiles.nowMs)
+        let file = try MeterFile(
+            ByteSource(Array(text.utf8)), options: MeterFileOptions(zone: .utc), nowMs: MeterFiles.nowMs)
         #expect(
             try file.allReadings().map { [Double($0.piano), $0.kwh, $0.kw, $0.amp, $0.volt] } == [
                 [3, -1, 25, 99, 231], [3, 5, 1, 4, 229], [7, 10, 2, 9, 230], [7, 12, 2, 9, 230],

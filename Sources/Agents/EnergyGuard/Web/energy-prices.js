@@ -38,7 +38,14 @@ export function mount(element) {
         "fieldset",
         {},
         labelled("CSV, Excel or JSON with a price for each hour or quarter of an hour", file),
-        el("div", { class: "fields" }, labelled(labels.column, column), labelled("Unit", unit), labelled("Dates", order), labelled("Times", stamps)),
+        el(
+            "div",
+            { class: "fields" },
+            labelled(labels.column, column),
+            labelled("Unit", unit),
+            labelled("Dates", order),
+            labelled("Times", stamps),
+        ),
         el("div", { class: "fields" }, labelled(labels.area, area), labelled(labels["time-zone"], zone), labelled("Encoding", encoding)),
         el("div", { class: "actions" }, message, el("button", { type: "submit", class: "primary" }, "Add the prices")),
     );

@@ -29,6 +29,7 @@ package enum FileFormat: Sendable {
         head.starts(with: zipSignature) || unreadable.contains { head.starts(with: $0.signature) }
     }
 
+    /// What a ZIP archive, such as a workbook, begins with.
     package static let zipSignature: [UInt8] = [0x50, 0x4B, 0x03, 0x04]
 
     private static let unreadable: [(signature: [UInt8], reason: String)] = [
