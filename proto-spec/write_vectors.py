@@ -79,6 +79,10 @@ SPARSE_BATCH = wire.make_batch(RECORDS[:2], base_offset=1_023, epoch=2, appended
 EMPTY_BATCH = wire.make_batch([], base_offset=1_028, epoch=2, appended_ms=1_767_225_600_124, places=[], count=2)
 # A producer sends nothing of the primary's part.
 SENT_BATCH = {**PLAIN_BATCH, "base_offset": 0, "epoch": 0, "appended_ms": 0}
+VOTE_PLAN = {
+    "id": LATER, "epoch": 3, "sets": [{"nodes": [1, 3]}], "batches": [{"partition": PARTITION, "batch": SENT_BATCH}],
+    "keys": [{"key": "61", "expected": BALLOT, "is_alive": True, "cell": CAS_CELL}, {"key": "62", "expected": ZERO, "is_alive": False, "cell": None}],
+}
 PRODUCER = {"producer_id": 9, "sequence": 38, "count": 3, "base_offset": 7, "appended_ms": 1_767_225_600_122}
 TOPIC = {
     "name": "drone.telemetry", "id": 0x00C0FFEE00C0FFEE, "configuration": {**DEFAULTS, "partitions": 1, "min_in_sync": 2, "cleanup": 1},
@@ -217,6 +221,14 @@ FRAMES = [
     ("held", "held", {"accepted": {"ballot": LATER, "cell": HELD_CELL}, "stamp_ms": 8}, {"flags": 1, "request_id": 10}),
     ("release of a held key", "release", {"key": "61", "attempt": LATER, "planned": CAS_CELL}, {"request_id": 10}),
     ("publishTagged", "publishTagged", {"partition": PARTITION, "from": 9, "batch": SENT_BATCH}, {"request_id": 10}),
+    ("voteRequest", "voteRequest", {"plan": VOTE_PLAN, "since_ms": 7, "turn_ms": 50}, {"request_id": 10}),
+    ("voteAnswer", "voteAnswer", {"outcome": 3, "stale": [1]}, {"flags": 1, "request_id": 10}),
+    ("voteQuery", "voteQuery", {"id": LATER}, {"request_id": 10}),
+    ("voteUpdate", "voteUpdate", {"id": LATER, "verdict": 1, "published": 5}, {"request_id": 10}),
+    ("horizonRequest", "horizonRequest", {"key": "61"}, {"request_id": 10}),
+    ("horizon", "horizon", {"has_open": True, "before_ms": 8}, {"flags": 1, "request_id": 10}),
+    ("votesRequest", "votesRequest", {"after": BALLOT}, {"request_id": 10}),
+    ("votesPage", "votesPage", {"plans": [VOTE_PLAN], "has_more": True, "floor": 9}, {"flags": 1, "request_id": 10}),
     ("topicCopiesRequest", "topicCopiesRequest", {"after": ""}, {"request_id": 10}),
     ("queueCopiesRequest", "queueCopiesRequest", {"after": ""}, {"request_id": 10}),
     ("extentsRequest", "extentsRequest", {"partitions": [{"topic": 7, "index": 5}]}, {"request_id": 10}),
@@ -406,6 +418,10 @@ def generated():
             if message == "transact":
                 # A second batch would pass the size from which an encoder compresses.
                 del value["batches"][1:]
+            if message == "votesPage":
+                del value["plans"][1:]
+            for plan in [value["plan"]] if message == "voteRequest" else value["plans"] if message == "votesPage" else []:
+                del plan["batches"][1:], plan["keys"][2:], plan["sets"][1:]
             trace = (0x0AF7651916CD43DD, 0x8448EB211C80319C, 0xB7AD6B7169203331, variant % 2) if variant % 3 == 1 else None
             plain = wire.encode_body(message, value)
             if plain in seen:

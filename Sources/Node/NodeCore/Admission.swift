@@ -126,7 +126,7 @@ extension Message {
         case .readRequest(let read): read.key
         case .writeRequest(let write): write.key
         case .namedWrite(let write): write.key
-        case .scanPin(let scan): Key(scan.prefix)
+        case .scanPin(let scan) where scan.prefix != StoredVote.keyPrefix: Key(scan.prefix)
         default: nil
         }
     }

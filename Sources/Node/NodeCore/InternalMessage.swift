@@ -15,6 +15,12 @@ enum InternalMessage {
     case wake(OperationID)
     /// The replica has stored a transaction's slot.
     indirect case slotStored(Key, plannedBy: Ballot?)
+    /// A vote no longer holds up the requests that waited for it.
+    case keysUnlocked
+    /// The replica needs an attempt settled.
+    indirect case recoverVote(VotePlan, VoteSettlement.Role)
+    /// That has ended for a copier; see `RegisterReplica.finishCopy`.
+    indirect case voteCopied(VotePlan, transfer: UInt64, published: UInt32?)
     /// The replica has stored a delayed record or a schedule.
     case timerStored(Key, TimerPart)
     /// The own replica's answer.

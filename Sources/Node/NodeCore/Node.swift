@@ -9,22 +9,22 @@ package import Wire
 /// it is for, and then the messages that the parts have for one another, one at a time, until none is left.
 /// ARCHITECTURE.md lists the parts.
 package struct Node {
-    private var context: NodeContext
-    private var coordinator: RegisterCoordinator
-    private var replica: RegisterReplica
-    private var partitions: PartitionReplicas
+    var context: NodeContext
+    var coordinator: RegisterCoordinator
+    var replica: RegisterReplica
+    var partitions: PartitionReplicas
     private var topics: TopicAdmin
     private var rings: RingManager
-    private var repair: AntiEntropy
-    private var scrubber: Scrubber
-    private var transactions: TransactionCoordinator
-    private var timers: TimerMover
-    private var watches: WatchHub
+    var repair: AntiEntropy
+    var scrubber: Scrubber
+    var transactions: TransactionProtocols
+    var timers: TimerMover
+    var watches: WatchHub
     private var rollback: RollbackDetector
-    private var disk: DiskMonitor
-    private var pins = BackupPins()
+    var disk: DiskMonitor
+    var pins = BackupPins()
     private var diskComparison: DiskComparison
-    private var distances = DistanceComparison()
+    var distances = DistanceComparison()
     private var rollbackPolicy: RollbackPolicy
     private var cachePeriod = CachePeriod()
     /// Ticks before this time of the monotonic clock may be left out. Any other input may move it to the past.
@@ -40,7 +40,7 @@ package struct Node {
             randomSeed: randomSeed)
         coordinator = RegisterCoordinator(limits: limits)
         topics = TopicAdmin(limits: limits.topics)
-        transactions = TransactionCoordinator(limits: limits.transactions)
+        transactions = TransactionProtocols(limits: limits.transactions)
         timers = TimerMover(limits: limits.timers)
         watches = WatchHub(limits: limits.watches)
         disk = DiskMonitor(limits: limits.disk)
@@ -125,6 +125,7 @@ package struct Node {
         rollback.durable(upTo: sequence, &context)
         coordinator.resumeHeld(&context)
         transactions.startWaiting(&context)
+        replica.sendLazyResponses(&context)
         if partitions.hasPacedPublishes { partitions.resumePublishes(&context) }
     }
 
@@ -265,7 +266,11 @@ package struct Node {
             let header = FrameHeader(type: message.type, requestID: request, time: .zero, epoch: context.epoch)
             serve(message, header, from: context.identity.id, on: .own)
         case .wake(let id): coordinator.wake(id, &context)
-        case .slotStored(let key, let attempt): transactions.record(slot: key, plannedBy: attempt, context)
+        case .slotStored(let key, let attempt): transactions.holds.record(slot: key, plannedBy: attempt, context)
+        case .keysUnlocked: resumeUnlocked()
+        case .recoverVote(let plan, let role): transactions.votes.recover(plan, as: role, &context)
+        case .voteCopied(let plan, let transfer, let bits):
+            replica.finishCopy(of: plan, transfer, published: bits, &context)
         case .timerStored(let key, let part): timers.record(stored: key, in: part, context)
         case .serve(let key): coordinator.serve(key, &context)
         case .pauseEnded(let sequence): advance(toDurable: sequence)
@@ -286,15 +291,25 @@ package struct Node {
     }
 
     private mutating func answerOwn(_ message: Message, _ header: FrameHeader) {
+        if message.isAboutVotes { return serveVoter(message, .ownRequest(header, message)) }
         if case .collect(let request) = message { findAwaitedTombstones(of: request) }
         replica.answerOwn(message, header, &context)
     }
+
+    /// The requests that a verdict releases run before the next frame of a batch can lock their keys again.
+    private mutating func serveVoter(_ message: Message, _ step: ParkedStep) {
+        replica.answerAboutVotes(message, step, &context)
+        resumeUnlocked()
+    }
+
+    private mutating func resumeUnlocked() { for step in replica.voter.table.takeReleased() { resume(step) } }
 
     private mutating func findAwaitedTombstones(of request: Collect) {
         context.awaitedTombstones = partitions.findAwaitedTombstones(among: request.items, &context)
     }
 
     private mutating func takeOwn(_ answer: Message, to request: RequestID) {
+        guard request != .oneWay else { return }
         coordinator.answered(
             request, by: context.identity.id, answer, sentMs: context.clock.latest.milliseconds, &context)
     }
@@ -321,6 +336,7 @@ package struct Node {
         case .transferPage(let purpose, let run): replica.transferPageComplete(purpose, run, result, &context)
         case .transferKey(let purpose, let run, let key):
             replica.transferKeySettled(purpose, run, key, result, &context)
+        case .votesPage(let transfer, let node): replica.receiveVotes(transfer, of: node, result, &context)
         case .recover(let key, let ballot): replica.recoveryAnswered(key, ballot, result, &context)
         case .watchPage(let page): watches.watchPageListed(page, result, &context)
         case .watchKey(let prefix, let key): watches.watchKeyRead(prefix, key, result, &context)
@@ -361,7 +377,7 @@ package struct Node {
             partitions.wake(.one(tagged.partition))
             partitions.publish(tagged, for: channel, request, &context)
         case .job(.census): context.tickSpace()
-        case .job(.slotSearch): transactions.resumeSearch(&context)
+        case .job(.slotSearch): transactions.holds.resumeSearch(&context)
         case .job(.timerSearch), .job(.timers): timers.advance(&context)
         case .job(.hints): repair.tickHints(&context)
         case .job(.requestedTrees): repair.resumeRequestedTrees(&context)
@@ -429,6 +445,8 @@ package struct Node {
         case .transact(let body):
             transactions.transact(
                 body, waitsForRecords: !header.flags.contains(.bounded), for: channel, request, &context)
+        case .voteRequest, .voteQuery, .voteUpdate, .horizonRequest, .votesRequest:
+            serveVoter(message, .request(channel, peer: peer, header, message))
         case .hold(let hold):
             coordinator.start(.hold(hold.intent), key: hold.key, for: .peer(channel, request), &context)
         case .release(let body):
@@ -499,92 +517,5 @@ package struct Node {
         default: return false
         }
         return true
-    }
-}
-
-// MARK: What the shell sees
-
-extension Node {
-    /// This node as its peers know it.
-    package var identity: PeerIdentity { context.identity }
-
-    /// Hands over what is to be done, as the shell does after each input. `buffer` must be empty; its storage serves the next
-    /// outputs.
-    package mutating func takeOutputs(into buffer: inout [NodeOutput]) { swap(&context.outputs, &buffer) }
-
-    /// When the journal's next sync is due. It is `mutating` for the reason given at `client(of:)`.
-    package mutating func syncDemand() -> SyncDemand { context.syncDemand }
-
-    /// The promises that the replica has given without storing them.
-    package var unstoredPromises: UnstoredPromises { context.promises }
-
-    /// The bounds and times it goes by.
-    package var limits: CoreLimits { context.limits }
-
-    /// The ring in force.
-    package var ring: Ring? { context.ring }
-
-    /// What the last `NodeInput.unreached` said.
-    package var isUnreached: Bool { context.peers.isUnreached }
-
-    /// Whether the node has just started and does not vote yet, because peers have not reported their marks.
-    package var isAwaitingMarks: Bool { context.isAwaitingMarks }
-
-    /// The cluster's clock as this node has it.
-    package var clock: HybridClock { context.clock }
-
-    /// A time that an earlier run has reached, in milliseconds since 1970: promises were made up to there.
-    package var earlierTimeMs: UInt64 {
-        let leadMs = context.limits.ballotCeilingLeadMs + context.limits.clockDriftMaxMs
-        return context.ceiling.floor.milliseconds - min(leadMs, context.ceiling.floor.milliseconds)
-    }
-
-    /// What was counted since the start.
-    package var counters: CounterTable<CoreCounter> { context.counters }
-
-    /// The time and ring epoch for a frame that is being sent.
-    package mutating func stamp() -> (time: HybridTime, epoch: Epoch) {
-        (context.stamp(), context.epoch)
-    }
-
-    /// The client's request for which this node has asked others under `request`; nil when it was for itself, or is over.
-    ///
-    /// It changes nothing. It is `mutating` since it is called for every frame: a method that is not would get a copy of this
-    /// value from whoever keeps it in an object.
-    package mutating func client(of request: RequestID) -> (channel: ChannelID, request: RequestID)? {
-        switch coordinator.operations.find(request)?.requester {
-        case .client(let channel, let asked): (channel, asked)
-        case .transaction(let step): transactions.client(of: step)
-        default: nil
-        }
-    }
-
-    /// Numbers for requests to other nodes that are not the core's: no operation has them.
-    package static func foreignRequest(_ number: UInt32) -> RequestID { OperationTable.foreignRequest(number) }
-
-    /// The number of such a request, as long as numbers stay below 16,383; 0 for the core's own.
-    package static func number(ofForeign request: RequestID) -> UInt32 { OperationTable.number(ofForeign: request) }
-
-    /// Partitions of which something is kept in memory.
-    package var partitionCount: Int { partitions.partitionCount }
-
-    /// Whether this node leads partitions that another one could lead.
-    package var leadsWithOthers: Bool { partitions.leadsWithOthers }
-
-    /// Whether requests are being worked on. Background work goes on after a restart.
-    package var isBusy: Bool {
-        coordinator.operations.count > coordinator.awaitingLate + repair.operationsInFlight || context.gate.count > 0
-            || partitions.hasPacedPublishes || transactions.isBusy
-    }
-
-    /// Whether a key's turn is taken although no operation runs, which would block the key for good.
-    package var hasOrphanedTurn: Bool { coordinator.operations.count == 0 && !coordinator.queues.isEmpty }
-
-    /// What stands where at the moment, by name.
-    package var gauges: [NodeStatistics.Item] {
-        coordinator.gauges + partitions.gauges(context) + context.gauges + replica.gauges(context) + watches.gauges
-            + disk.gauges(context) + distances.gauges(context) + transactions.gauges(context) + pins.gauges
-            + context.spaceGauges
-            + repair.gauges(context) + scrubber.statistics + timers.statistics(context)
     }
 }

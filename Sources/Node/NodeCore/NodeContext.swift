@@ -37,6 +37,7 @@ struct NodeContext {
     /// Keeps ballots from being used twice.
     var ceiling: BallotCeiling
     var promises: UnstoredPromises
+    var voteTurns = VoteTurns()
     var syncs: SyncSchedule
     /// Holds back what must not leave before the disk has it.
     var gate = DurabilityGate()

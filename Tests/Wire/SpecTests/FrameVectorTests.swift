@@ -476,7 +476,7 @@ struct FrameVector: Decodable {
 
     @Test func everyVectorIsDecodedToItsValueAndEncodedFromIt() throws {
         let vectors: [FrameVector] = try Specification.vectors("frames.json")
-        let expected = try Self.expected()
+        let expected = try Self.expected() + VoteSamples.messages()
         for vector in vectors where vector.message != "gossip" && vector.name != "fetched" {
             guard let message = expected.first(where: { $0.name == vector.name })?.message else {
                 Issue.record("no value is expected of the vector \(vector.name)")

@@ -259,6 +259,18 @@ enum Samples {
             .transacted(Transacted(reads: [.init(cell: nil)])), .hold(HoldKey(key: key512, intent: intent)),
             .publishTagged(PublishTagged(partition: partition, from: .max, batch: appended)),
         ]
+        let plan = VotePlan(
+            id: ballot, epoch: Epoch(.max), sets: [.init(nodes: [NodeID(.max)])],
+            keys: ([nil] + cells).map { .init(key: key512, expected: ballot, isAlive: true, cell: $0) },
+            batches: [.init(partition: partition, batch: appended)])
+        messages += [
+            .voteRequest(VoteRequest(plan: plan, sinceMs: .max, turnMs: .max)),
+            .voteAnswer(VoteAnswer(outcome: .readOnly, stale: [.max])),
+            .voteQuery(VoteQuery(id: ballot)), .voteUpdate(VoteUpdate(id: ballot, verdict: .aborted, published: .max)),
+            .horizonRequest(HorizonRequest(key: key512)), .horizon(Horizon(hasOpen: true, beforeMs: .max)),
+            .votesRequest(VotesRequest(after: ballot)),
+            .votesPage(VotesPage(plans: [plan], hasMore: true, floor: HybridTime(.max))),
+        ]
         messages += [
             .pin(PinRequest(id: 0)), .keepPin(KeepPin(id: .max, needsKeys: true)), .unpin(Unpin(id: 1)),
             .pinned(Pinned(ring: ring, timeMs: .max, hasKeys: false, checkedPeers: [])),

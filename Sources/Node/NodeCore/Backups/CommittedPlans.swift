@@ -34,7 +34,7 @@ package struct CommittedPlans: Sendable {
 
 /// The batches of committed transactions that have not been found in a log yet.
 package struct PlannedBatches: Sendable {
-    fileprivate var missing: [PublishTagged]
+    var missing: [PublishTagged]
 
     /// Every batch of the log from this offset on has to pass `markFound`.
     package var searchStart: Offset { missing.map(\.from).min() ?? .max }

@@ -44,9 +44,10 @@ enum ParkedStep {
     }
 
     /// Bytes of the values and batches that the step holds.
-    fileprivate var payloadBytes: Int {
+    var payloadBytes: Int {
         switch self {
         case .request(_, _, _, .accept(let accept)), .ownRequest(_, .accept(let accept)): accept.cell.contentBytes
+        case .request(_, _, _, .voteRequest(let vote)), .ownRequest(_, .voteRequest(let vote)): vote.plan.bytes
         case .message(.append(let append), _): append.batches.reduce(0) { $0 + $1.encodedCount }
         case .message(.batchCopies(let copies), _): copies.batches.reduce(0) { $0 + $1.encodedCount }
         case .tagged(let tagged, _, _): tagged.batch.encodedCount

@@ -66,6 +66,7 @@ extension PartitionReplicas {
             finishLeadershipCheck(partition, epoch: epoch, startedMs: startedMs, result, &context)
         case .nominate(let node): nominated(partition, node, result, &context)
         case .readQueue(let queue): freeSettledRecords(of: partition, queue: queue, result, &context)
+        case .horizon: recordHorizon(of: partition, result, &context)
         case .discard: load(id, &context)
         }
     }

@@ -39,6 +39,7 @@ extension PartitionReplicas {
         }
         move(&configuration, primary, context)
         configuration.minInSync = configuration.inSyncMinimum(under: primary.topicSettings)
+        configuration.horizonMs = max(configuration.horizonMs, primary.wantedHorizonMs)
         // A set whose change was never answered may be in force: a later change settles it.
         guard configuration != primary.configuration || !primary.proposed.isEmpty else {
             return restOnPreferred(partition, primary, &context)
@@ -70,7 +71,11 @@ extension PartitionReplicas {
             primary.proposed.append(configuration.inSync)
         }
         if Mutation.shrinkCountsEarly.isOn { primary.configuration.inSync = configuration.inSync }
-        context.counters[.inSyncChanges] += 1
+        if configuration.horizonMs == primary.configuration.horizonMs
+            || configuration.inSync != primary.configuration.inSync
+        {
+            context.counters[.inSyncChanges] += 1
+        }
         context.write(
             configuration, of: partition.id, over: primary.version,
             for: .partition(partition.id, .changeSet(configuration)))
@@ -132,6 +137,7 @@ extension PartitionReplicas {
         _ partition: Partition, _ primary: Primary, _ configuration: PartitionConfiguration, version: Ballot,
         _ context: inout NodeContext
     ) {
+        let hasNewHorizon = configuration.horizonMs > primary.configuration.horizonMs
         primary.configuration = configuration
         primary.version = version
         primary.proposed = []
@@ -147,6 +153,7 @@ extension PartitionReplicas {
         primary.followers.removeAll { !configuration.replicas.contains($0.node) }
         context.announceConfiguration(of: partition.id, to: gone.map(\.node))
         advanceHighWatermark(partition, &context)
+        if hasNewHorizon { applyRetention(partition.id, &context) }
     }
 
     private mutating func describeChange(

@@ -194,7 +194,17 @@ extension PartitionReplicas {
     /// The append time before which emptied batches become gaps. The batches of a recent restore are older than their producer.
     private func joinedBeforeMs(in partition: Partition, _ context: NodeContext) -> UInt64 {
         guard !partition.keepsMarkers else { return 0 }
-        return context.clockHistory.cutoffMs(ageMs: limits.emptiedBatchAgeMs, atMs: context.wallMs)
+        return min(
+            horizonMs(of: partition, context),
+            context.clockHistory.cutoffMs(ageMs: limits.emptiedBatchAgeMs, atMs: context.wallMs))
+    }
+
+    /// Whether only the horizon keeps emptied batches from becoming gaps.
+    func awaitsHorizonToJoinGaps(_ partition: Partition, _ context: NodeContext) -> Bool {
+        guard let unjoinedMs = partition.clean.unjoinedMs, unjoinedMs >= horizonMs(of: partition, context) else {
+            return false
+        }
+        return unjoinedMs < context.clockHistory.cutoffMs(ageMs: limits.emptiedBatchAgeMs, atMs: context.wallMs)
     }
 
     /// A batch without what may go; nil when all of it stays.

@@ -21,6 +21,8 @@ enum PartitionStep: Hashable {
     case discard
     /// To read the state of the queue with this id, which owns the topic.
     case readQueue(UInt64)
+    /// To learn how far the horizon has moved, or may move.
+    case horizon
 }
 
 /// One partition as this node has it: its replica of the log, and what it is to the partition at the moment. A class: the
@@ -57,6 +59,8 @@ final class Partition {
     var epochStart: Offset = 0
     /// `PartitionConfiguration.uncleanEpoch` as last read.
     var uncleanEpoch: LogEpoch = 0
+    /// `PartitionConfiguration.horizonMs` as last read by a follower.
+    var horizonMs: UInt64 = 0
     /// The high watermark that the periodic save has stored last, and when the next save is due.
     var savedHighWatermark: (offset: Offset, nextMs: UInt64) = (0, 0)
     /// The topic's name, once a configuration of this partition was read.
@@ -211,6 +215,8 @@ final class Primary {
     var topicSettings: TopicConfiguration?
     /// What the last review of the topic wants deleted, until that is done.
     var retention: Retention?
+    /// The horizon that the voters have allowed, and that the next change of the configuration stores.
+    var wantedHorizonMs: UInt64 = 0
     /// The log's first batch, as retention last found it.
     var oldestBatch: BatchMark?
     /// Whether a reader keeps the default retention from deleting old records.

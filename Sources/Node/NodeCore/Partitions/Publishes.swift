@@ -26,7 +26,7 @@ extension PartitionReplicas {
     /// copy of its batch may have been appended.
     mutating func append(
         _ publish: PublishPacer.Publish, to partition: Partition?, admission: PublishPacer.Admission?,
-        _ context: inout NodeContext
+        notBeforeMs: UInt64 = 0, _ context: inout NodeContext
     ) {
         let (request, channel, id) = (publish.produce, publish.channel, publish.request)
         guard let partition, let primary = partition.primary, let end = partition.log?.end else {
@@ -89,7 +89,8 @@ extension PartitionReplicas {
         var batch = request.batch
         batch.baseOffset = end
         batch.epoch = primary.epoch
-        batch.appendedMs = max(partition.log?.appendedMs ?? 0, request.batch.appendTime(nowMs: context.wallMs))
+        batch.appendedMs = max(
+            partition.log?.appendedMs ?? 0, request.batch.appendTime(nowMs: context.wallMs), notBeforeMs)
         context.counters[.batchesAppended] += 1
         context.counters[.recordsAppended] += UInt64(batch.count)
         partition.log?.append(batch)

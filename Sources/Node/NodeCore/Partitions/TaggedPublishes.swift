@@ -13,8 +13,16 @@ extension PartitionReplicas {
         guard let (partition, primary) = servable(tagged.partition, channel, id, .publishTagged(tagged), &context),
             let first = partition.log?.facts.firstOffset, let end = partition.log?.end
         else { return }
-        // Only an unclean election moves the end below an earlier high watermark.
-        var next = max(first, primary.searchedTo[tagged.batch.sequence] ?? (tagged.from <= end ? tagged.from : 0))
+        if let attemptMs = tagged.attemptMs, attemptMs < primary.configuration.horizonMs,
+            !VoteMutation.publishIgnoresHorizon.isOn
+        {
+            return context.reply(channel, id, .produced(Produced(baseOffset: first)))
+        }
+        guard
+            let start = primary.searchedTo[tagged.batch.sequence]
+                ?? searchStart(of: tagged, in: partition, channel, id, &context)
+        else { return }
+        var next = max(first, start)
         if TransactionMutation.publishTrustsProducerTable.isOn { next = max(next, end - min(end, 2)) }
         while next < end {
             let read = StoreRead.batches(partition.id, from: next, limit: end, bytesMax: limits.fetchBytesMax)
@@ -47,6 +55,26 @@ extension PartitionReplicas {
         }
         let produce = Produce(partition: tagged.partition, batch: tagged.batch)
         let publish = PublishPacer.Publish(produce: produce, channel: channel, request: id, arrivedMs: context.nowMs)
-        append(publish, to: partition, admission: .start, &context)
+        append(publish, to: partition, admission: .start, notBeforeMs: tagged.attemptMs ?? 0, &context)
+    }
+
+    /// An offset before which the log cannot have the batch; nil after parking or refusing the request.
+    private mutating func searchStart(
+        of tagged: PublishTagged, in partition: Partition, _ channel: ChannelID, _ id: RequestID,
+        _ context: inout NodeContext
+    ) -> Offset? {
+        let end = partition.log?.end ?? 0
+        // Only an unclean election moves the end below an earlier high watermark.
+        guard let attemptMs = tagged.attemptMs else { return tagged.from <= end ? tagged.from : 0 }
+        guard
+            context.isLoaded(
+                .find(.appended(attemptMs), partition.id, limit: end), orPark: .tagged(tagged, channel, id))
+        else { return nil }
+        do throws(StoreError) {
+            return try context.store.find(.appended(attemptMs), in: partition.id, limit: end)?.base ?? end
+        } catch {
+            context.refuse(channel, id, .notReady, "\(context.identity.name) cannot search its log: \(error)")
+            return nil
+        }
     }
 }

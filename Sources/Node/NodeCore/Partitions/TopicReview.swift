@@ -18,6 +18,8 @@ struct Retention {
     var finished: (young: LogSearch, needed: Offset?)?
     /// The offset at which a restored log's records begin. What precedes it is deleted if that is one batch without records.
     var restoredStart: Offset = 0
+    /// The horizon is moved at most once for a review.
+    var hasRenewedHorizon = false
     /// Nothing from this offset on is deleted.
     let limit: Offset
 }
@@ -89,6 +91,7 @@ extension PartitionReplicas {
             partition.isCompacted = register?.configuration.cleanup == .compact
             partition.keepsMarkers =
                 register?.origin?.isOlder(thanMs: limits.deletionMarkerAgeMs, nowMs: context.wallMs) == false
+            if awaitsHorizonToJoinGaps(partition, context) { renewHorizon(of: partition, &context) }
             guard let primary = partition.primary else { continue }
             primary.retention = nil
             if let register {
@@ -166,12 +169,17 @@ extension PartitionReplicas {
         let limit = retention.limit
         let gapEnd = min(retention.restoredStart, limit)
         let bounds = retention.finished.map { [$0.young] + ($0.needed.map { [.holding($0)] } ?? []) } ?? []
+        let horizonMs = horizonMs(of: partition, context)
+        let horizon = horizonMs == .max ? [] : [LogSearch.appended(horizonMs)]
         let searches =
-            (retention.searches + bounds).map { StoreRead.find($0, id, limit: limit) }
+            (retention.searches + bounds + horizon).map { StoreRead.find($0, id, limit: limit) }
             + (gapEnd > facts.firstOffset ? [StoreRead.bytes(id, from: facts.firstOffset, limit: gapEnd)] : [])
         guard context.areLoaded(searches, orPark: .job(.retention(id))) else { return }
-        var first = facts.firstOffset
+        var (first, forgettableEnd) = (facts.firstOffset, limit)
         do throws(StoreError) {
+            for search in horizon {
+                forgettableEnd = try context.store.find(search, in: id, limit: limit)?.base ?? limit
+            }
             if gapEnd > first, try context.store.bytes(of: id, from: first, limit: gapEnd) == RecordBatch.headerBytes {
                 first = gapEnd
             }
@@ -197,11 +205,17 @@ extension PartitionReplicas {
             return reportFailure(to: "look for old records of", partition.id, error, &context)
         }
         first = min(first, limit)
+        let awaitsHorizon = first > forgettableEnd
+        if awaitsHorizon, !retention.hasRenewedHorizon {
+            primary.retention?.hasRenewedHorizon = true
+            renewHorizon(of: partition, &context)
+        }
+        first = min(first, forgettableEnd)
         let size = StoreRead.bytes(id, from: facts.firstOffset, limit: first)
         guard first > facts.firstOffset, context.areLoaded(searches + [size], orPark: .job(.retention(id))) else {
             return
         }
-        primary.retention = nil
+        if !awaitsHorizon { primary.retention = nil }
         let dropped = self.bytes(of: partition.id, from: facts.firstOffset, limit: first, &context)
         // Resting followers have to hear of the new first offset.
         wake(.one(id))

@@ -231,7 +231,7 @@ extension Operation {
         case .keySetRead: !Mutation.keyWatchSeesIntent.isOn
         case .partition, .election, .topic, .topicReview, .readerCensus, .balance, .ring, .transferPage, .transferKey,
             .watchPage, .watchSubscribe, .hint, .repairTree, .repairPage, .repairKey, .repairCollect, .expirySweep,
-            .recover,
+            .recover, .votesPage,
             .peer, .transaction, .intent, .timer, .nobody:
             false
         }

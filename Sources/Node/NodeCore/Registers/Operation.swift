@@ -25,6 +25,8 @@ enum Requester {
     case transferPage(TransferPurpose, UInt64)
     /// A key of that page whose copies differ.
     case transferKey(TransferPurpose, UInt64, Key)
+    /// A page of a node's votes, for a `VoteTransfer`.
+    case votesPage(UInt64, NodeID)
     /// A page of a scan that begins a watch.
     case watchPage(WatchPage)
     /// A changed key of a watched prefix.

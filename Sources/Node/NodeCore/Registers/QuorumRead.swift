@@ -43,7 +43,8 @@ extension RegisterCoordinator {
             : replicas.first(where: context.peers.isAvailable) ?? replicas.first(where: context.peers.isConnected)
         guard let chosen else { return refuseUnreachable(operation, &context) }
         operation.replicaSet = ReplicaSet([chosen], quorum: 1)
-        ask(operation, readMessage(operation), targets: 1, &context)
+        // This consistency tells the replica not to wait for a vote.
+        ask(operation, .replicaRead(ReadRequest(key: operation.key, consistency: .one)), targets: 1, &context)
         advanceIfSettled(operation, &context)
     }
 

@@ -87,6 +87,7 @@ struct RegisterCoordinator {
             operation.phase = .pausing(untilMs: .max, .restart)
         }
         if !distantTurns.isEmpty, waitForDistantTurn(operation, &context) { return }
+        if !context.voteTurns.isEmpty, waitForVoteTurn(operation, &context) { return }
         if !waiters.isEmpty, operation.isConditional || operation.intent != nil, operation.carriedRelease == nil,
             waiters.mustWait(operation.id, on: operation.key)
         {

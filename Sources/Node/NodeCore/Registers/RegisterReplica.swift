@@ -18,8 +18,9 @@ struct RegisterReplica {
     var stateLoss: StateLoss?
     /// The ranges that it was a replica of then, with their other replicas.
     var rebuild = RangeTransfer()
+    var voter: Voter
     private var coordination: CoordinationAllowance
-    private var transactions: TransactionAllowance
+    var transactions: TransactionAllowance
 
     /// The replica over what the store has found on disk.
     init(_ context: inout NodeContext) {
@@ -27,6 +28,8 @@ struct RegisterReplica {
         coordination = CoordinationAllowance(growthBytesMax: limits.fullDiskGrowthBytesMax)
         transactions = TransactionAllowance(growthBytesMax: limits.fullDiskGrowthBytesMax)
         promiseFloor = PromiseFloor(recovered: context.store.fact(.promiseFloor))
+        voter = Voter(context)
+        loadVotes(&context)
         detectStateLoss(&context)
         if context.ring != nil { beginTransfer(&context) }
     }
@@ -53,6 +56,7 @@ struct RegisterReplica {
     private mutating func reply(
         to message: Message, of peer: NodeID, orPark step: () -> ParkedStep, _ context: inout NodeContext
     ) -> (Message, JournalSequence?)? {
+        if !voter.table.isEmpty || !context.voteTurns.isEmpty, holdIfLocked(message, step, &context) { return nil }
         if case .accept(let accept) = message, !accept.key.isLocal || RingRegister.isOne(accept.key),
             !isRecovering(accept.key, context), acceptsUnread(accept, context)
         {
@@ -154,7 +158,12 @@ struct RegisterReplica {
         }
         // A repair may just have written one of the omitted registers.
         let needed = query.omission == nil ? context.gate.needed(for: page) : context.gate.neededForAllKeys
-        return (.replicaPage(ReplicaPage(items: items, hasMore: page.hasMore)), needed)
+        let listed = ReplicaPage(items: items, hasMore: page.hasMore)
+        return (
+            .replicaPage(
+                voter.table.isEmpty ? listed : markingLocks(in: listed, of: query, endingWith: page.items.last?.key)),
+            needed
+        )
     }
 
     /// A page cannot list the unstored promises of absent keys. A new owner covers them by the time of the response instead, which
@@ -187,13 +196,13 @@ struct RegisterReplica {
     }
 
     @inline(__always)
-    private func isRecovering(_ key: Key?, _ context: NodeContext) -> Bool {
+    func isRecovering(_ key: Key?, _ context: NodeContext) -> Bool {
         if stateLoss != nil || context.isAwaitingMarks { return true }
         guard let key else { return !unservedRanges.isEmpty }
         return damaged.holds(key) || !key.isLocal && unservedRanges.contains { $0.contains(key.token) }
     }
 
-    private mutating func recovering(_ context: inout NodeContext) -> Message {
+    mutating func recovering(_ context: inout NodeContext) -> Message {
         context.counters[.recoveringRefused] += 1
         return .error(
             ErrorMessage(code: .recovering, detail: "\(context.identity.name) is still recovering this key range")
@@ -227,14 +236,24 @@ struct RegisterReplica {
         context.ceiling.usedMs = context.nowMs
         let sequence = context.store.apply(.register(key, state))
         context.gate.wrote(key, sequence)
-        context.promises.remove(key)
         context.gatherIfTransactional(key, state, at: sequence)
+        let isAccepted = if case .accepted = decision.reply { true } else { false }
+        report(state, of: key, from: previous, isAccepted: isAccepted, &context)
+        return (decision.reply, sequence)
+    }
+
+    /// Tells the promises, timers, signals, the census and watches of a state that is in the journal.
+    @inline(__always)
+    mutating func report(
+        _ state: RegisterState, of key: Key, from previous: RegisterState, isAccepted: Bool,
+        _ context: inout NodeContext
+    ) {
+        context.promises.remove(key)
         context.reportStored(key, state)
         context.space.recordStored(key, from: previous, to: state)
-        if !subscriptions.isEmpty, !key.isLocal, case .accepted = decision.reply {
+        if !subscriptions.isEmpty, !key.isLocal, isAccepted {
             subscriptions.changed(key, keysMax: context.limits.watchStatesMax)
         }
-        return (decision.reply, sequence)
     }
 }
 
@@ -268,7 +287,7 @@ extension Message {
     }
 
     /// The register that a replica is asked about.
-    fileprivate var registerKey: Key? {
+    var registerKey: Key? {
         switch self {
         case .prepare(let prepare): prepare.key
         case .accept(let accept): accept.key
@@ -283,7 +302,7 @@ extension RegisterReplica {
     var isReady: Bool { stateLoss == nil && unservedRanges.isEmpty }
 
     /// Whether it has nothing to clear or to recover.
-    var isIdle: Bool { isReady && transfer.toClear.isEmpty && damaged.isEmpty }
+    var isIdle: Bool { isReady && transfer.toClear.isEmpty && damaged.isEmpty && voter.isIdle }
 
     /// Another ring is in force: this node may own other keys.
     mutating func ringChanged(_ context: inout NodeContext) {
@@ -299,6 +318,7 @@ extension RegisterReplica {
         tickTransfer(&context)
         tickSubscriptions(&context)
         tickDamaged(&context)
+        tickVotes(&context)
         tickStateLoss(&context)
     }
 
@@ -315,6 +335,6 @@ extension RegisterReplica {
             Statistic.recoveryRangesTotal.item(rebuild.segments.count),
             Statistic.recoveryRangesDone.item(stateLoss == nil ? 0 : UInt64(rebuild.done)),
             Statistic.rangesRecovering.item(unservedRanges.count),
-        ]
+        ] + voteGauges(context)
     }
 }

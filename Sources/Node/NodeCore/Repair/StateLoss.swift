@@ -49,6 +49,7 @@ extension RegisterReplica {
             )
         }
         raisePromiseFloor(&context)
+        dropAllVotes(&context)
         // Nothing of what was copied is there any more.
         _ = context.store.apply(.fact(.transfer, []))
     }
@@ -107,7 +108,8 @@ extension RegisterReplica {
             return
         }
         guard context.nowMs >= now.quietUntilMs, transfer.toClear.isEmpty, transfer.done == transfer.segments.count,
-            !damaged.holds(RingRegister.key(Epoch(ring.epoch.rawValue + 1)))
+            !damaged.holds(RingRegister.key(Epoch(ring.epoch.rawValue + 1))),
+            voter.transfer.isComplete(durable: context.gate.durable)
         else { return }
         stateLoss?.endsAt = context.store.apply(.fact(.stateLoss, []))
     }

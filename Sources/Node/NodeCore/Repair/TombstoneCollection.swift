@@ -44,6 +44,7 @@ extension RegisterReplica {
 
     private func mayCollect(_ key: Key, _ context: NodeContext) -> Bool {
         guard let ring = context.ring, ring.next == nil, stateLoss == nil, !damaged.holds(key), !key.isLocal,
+            !voter.table.mentions(key) || VoteMutation.collectionIgnoresVotes.isOn,
             context.store.acceptsCollection,
             context.store.backlogBytes < context.limits.backlogBytesMax
         else { return false }

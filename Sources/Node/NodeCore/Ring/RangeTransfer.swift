@@ -108,7 +108,10 @@ extension RegisterReplica {
         let segments = ring.segments
         let fact = context.store.fact(.transfer).flatMap { TransferFact($0) }
         if let next = ring.next {
-            fresh.segments = segments.filter { $0.mustCopy(context.identity.id, ring.layout, next) }
+            let usesVotes = context.limits.transactions.usesVotes
+            fresh.segments = segments.filter {
+                $0.isCopied(by: context.identity.id, ring.layout, next, usesVotes: usesVotes)
+            }
             let resumed = fact.flatMap { $0.epoch == ring.epoch ? $0 : nil }
             fresh.done = min(Int(resumed?.done ?? 0), fresh.segments.count)
             fresh.began = (context.nowMs, fresh.done)
@@ -121,9 +124,11 @@ extension RegisterReplica {
         }
         transfer = fresh
         unservedRanges = ring.next == nil ? [] : fresh.toClear
+        narrowVotes(&context)
         // Most have nothing to clear: they are ready at once.
         clear(&context)
         beginRebuild(&context)
+        beginVoteTransfer(&context)
     }
 
     mutating func tickTransfer(_ context: inout NodeContext) {
@@ -180,7 +185,8 @@ extension RegisterReplica {
     /// Notifies all members, repeatedly, that this node holds all that a joint epoch gives it.
     private mutating func announceHeld(_ context: inout NodeContext) {
         guard let ring = context.ring, ring.next != nil, context.nowMs >= transfer.nextAnnounceMs,
-            transfer.holdsAll(ring.epoch, durable: context.gate.durable)
+            transfer.holdsAll(ring.epoch, durable: context.gate.durable),
+            voter.transfer.isComplete(durable: context.gate.durable)
         else { return }
         transfer.nextAnnounceMs = context.nowMs + context.limits.ringStepPauseMs
         for member in ring.allMembers {

@@ -22,7 +22,7 @@ struct RingManager {
     init(_ context: inout NodeContext) {
         limits = context.limits.ring
         if let ring = context.ring {
-            transition = RingTransition(ring)
+            transition = RingTransition(ring, usesVotes: context.limits.transactions.usesVotes)
             context.outputs.append(.ring(ring))
         } else if context.store.fact(.ring) != nil {
             bootstrap.isBarred = true
@@ -89,7 +89,7 @@ struct RingManager {
     mutating func install(_ ring: Ring, _ context: inout NodeContext) {
         let previous = context.ring
         context.install(ring)
-        transition = RingTransition(ring)
+        transition = RingTransition(ring, usesVotes: context.limits.transactions.usesVotes)
         describe(ring, after: previous, &context)
         if let previous { forgetRingRegisters(from: previous.epoch, to: ring.epoch, context) }
     }
@@ -140,7 +140,7 @@ extension Message {
     var isOfEpoch: Bool {
         switch self {
         case .prepare, .accept, .replicaRead, .replicaScan, .liveScan, .rangeRequest, .treeRequest, .collect: true
-        default: false
+        default: isAboutVotes
         }
     }
 }

@@ -222,10 +222,12 @@ struct RingTransition {
     init() {}
 
     /// The change that a ring is in, if any.
-    init(_ ring: Ring) {
+    init(_ ring: Ring, usesVotes: Bool) {
         guard let next = ring.next else { return }
         for segment in ring.segments {
-            for node in segment.next ?? [] where segment.mustCopy(node, ring.layout, next) { copiers.insert(node) }
+            for node in segment.next ?? [] where segment.isCopied(by: node, ring.layout, next, usesVotes: usesVotes) {
+                copiers.insert(node)
+            }
         }
     }
 }

@@ -45,6 +45,17 @@ extension NodeContext {
                 + "so nothing was done: run 'stormo doctor'")
     }
 
+    /// The same for the outcomes among a transaction's keys.
+    mutating func outcomeRefusal(of request: Transact, writing cells: [Key: Cell], among keys: [Key]) -> ErrorMessage? {
+        // Deletions and acknowledgements are the way out of a shortage. On full disks `TransactionAllowance` bounds them.
+        let isCancellation = request.acks.isEmpty && request.writes.allSatisfy(\.key.isSystem)
+        for key in keys where SystemKeys(key) == .outcome {
+            if request.storesNoData, isCancellation || readOnlyRefusal(of: key) != nil { continue }
+            if let error = outcomeRefusal(of: key, bytes: cells[key]?.contentBytes ?? 0) { return error }
+        }
+        return nil
+    }
+
     /// A gateway claims an idempotency key before it runs the request. The response that replaces the claim is always stored.
     @inline(__always)
     mutating func claimRefusal(of operation: Operation, writing cell: Cell, over newest: Cell?) -> ErrorMessage? {

@@ -26,6 +26,19 @@ struct TransactionAllowance {
         return true
     }
 
+    /// The same for a vote, whose cells will grow by so many bytes.
+    mutating func spend(_ growth: Int, on plan: VotePlan, _ context: NodeContext) -> Bool {
+        guard plan.storesNoData, context.store.acceptsDeletions, growth <= 0 || growthBytes + growth <= growthBytesMax,
+            plan.keys.contains(where: { context.readOnlyRefusal(of: $0.key) != nil })
+        else { return false }
+        growthBytes = max(0, growthBytes + growth)
+        return true
+    }
+
+    static func growth(of key: Key, from old: RegisterState, to cell: Cell) -> Int {
+        cell.contentBytes - (old.accepted?.cell.contentBytes ?? -(SpaceTally.rowBytes + key.bytes.count))
+    }
+
     /// Restores the whole allowance, once the disk has room.
     mutating func reset() { growthBytes = 0 }
 

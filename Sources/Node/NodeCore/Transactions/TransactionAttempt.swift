@@ -156,14 +156,7 @@ struct TransactionAttempt {
         guard !context.space.isAmple else { return nil }
         guard !group.isShared else { return .refused(ErrorMessage(code: .overloaded, detail: "disk space is short")) }
         let request = group.first.body
-        // Deletions and acknowledgements are the way out of a shortage. On full disks `TransactionAllowance` bounds them.
-        let isCancellation = request.acks.isEmpty && request.writes.allSatisfy(\.key.isSystem)
-        for key in held where SystemKeys(key) == .outcome {
-            if request.storesNoData, isCancellation || context.readOnlyRefusal(of: key) != nil { continue }
-            if let error = context.outcomeRefusal(of: key, bytes: cells[key]?.contentBytes ?? 0) {
-                return .refused(error)
-            }
-        }
+        if let error = context.outcomeRefusal(of: request, writing: cells, among: held) { return .refused(error) }
         return request.storesNoData ? nil : context.readOnlyRefusal(of: slot).map { .failed($0) }
     }
 

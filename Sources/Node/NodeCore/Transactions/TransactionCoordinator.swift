@@ -58,11 +58,7 @@ struct TransactionCoordinator {
     mutating func transact(
         _ body: Transact, waitsForRecords: Bool, for channel: ChannelID, _ id: RequestID, _ context: inout NodeContext
     ) {
-        let name = context.identity.name
-        if let refusal = context.fullDiskRefusal(of: body) { return context.reply(channel, id, .error(refusal)) }
-        guard memory.admits(channel), context.hasRoomForBackgroundWork, context.overloadReason == nil else {
-            return context.refuseAsOverloaded(channel, id, "\(name) has no room for more transactions of this client")
-        }
+        guard context.admits(body, from: channel, id, memory) else { return }
         do throws(TransactionError) {
             lastID += 1
             let request = try Request(id: lastID, body, channel, id, context)
@@ -80,7 +76,9 @@ struct TransactionCoordinator {
         case .watermark(let id, let batch):
             if let request = self[id] { record(watermark: result, of: batch, for: request, &context) }
         case .outcome(let id):
-            if let request = requests[id] { record(outcome: result, atMs: stampMs, for: request, &context) }
+            guard let request = requests[id] else { break }
+            request.record(outcome: result, atMs: stampMs, context)
+            if case .refusing(let error) = request.phase { finish(request, .error(error), &context) }
         case .note(let id), .notedBatch(let id):
             if let request = requests[id] { continueReplay(of: request, after: step, result, &context) }
         case .drain(let partition, let step): deferred.handle(step, of: partition, result, primaries, &context)
@@ -99,6 +97,7 @@ struct TransactionCoordinator {
         case .overdueSlot(let key): recover(key, result, &context)
         case .configuration(let call): primaries.send(call, byConfiguration: result, &context)
         case .primary(let call): primaries.finish(call, result, &context)
+        case .vote: break
         }
         startWaiting(&context)
     }
@@ -171,21 +170,9 @@ struct TransactionCoordinator {
 
     /// Refuses a request before its deadline, so that its client has the time to try a node with other connections.
     private mutating func giveUp(_ request: Request, _ error: ErrorMessage, _ context: inout NodeContext) {
-        guard let key = request.body.idempotency?.key else { return finish(request, .error(error), &context) }
-        (request.phase, request.hasReadOutcome) = (.refusing(error), true)
-        context.start(.read(.quorum), key: key, for: .transaction(.outcome(request: request.id)))
-    }
-
-    private mutating func record(
-        outcome result: OperationResult, atMs stampMs: UInt64, for request: Request, _ context: inout NodeContext
-    ) {
-        if let digest = request.body.idempotency?.digest, case .read(let found?) = result,
-            let stored = context.steps.value(of: found.cell, atMs: stampMs)
-        {
-            let isPending = found.cell.intent != nil && !request.body.batches.isEmpty
-            request.replay = StoredOutcome.replay(stored, digest: digest, isPending: isPending)
-        }
-        if case .refusing(let error) = request.phase { finish(request, .error(error), &context) }
+        guard request.body.idempotency != nil else { return finish(request, .error(error), &context) }
+        request.phase = .refusing(error)
+        request.readOutcome(&context)
     }
 
     private mutating func record(
@@ -306,28 +293,11 @@ struct TransactionCoordinator {
     }
 
     private mutating func retry(_ request: Request, after error: ErrorMessage, _ context: inout NodeContext) {
-        guard ![.unknownTopic, .noRing].contains(error.code) else {
-            return finish(request, .error(error), &context)
-        }
-        // Other codes would tell the client something about this node or this request that is not true of them.
-        let isOwn = [.contended, .overloaded, .readOnly].contains(error.code)
-        request.lastFailure = ErrorMessage(code: isOwn ? error.code : .noQuorum, detail: error.detail)
-        request.failures += 1
-        if error.code == .noQuorum, context.links.hasCuts(at: context.identity.id), request.failures > 1,
-            !LinkMutation.coordinatorWaitsAcrossCut.isOn
-        {
-            return giveUp(request, error, &context)
-        }
-        if request.channel == .own, error.code != .contended, request.failures > 1,
-            requests.count > context.limits.transactions.patientRequestsMax
-        {
-            return finish(request, .error(request.lastFailure ?? error), &context)
-        }
-        context.counters[.transactionRetries] += 1
-        let boundMs = min(context.limits.coordinator.retryPauseMaxMs, 2 << UInt64(min(request.failures, 10)))
-        request.phase = .pausing(untilMs: context.nowMs + context.random.next() % max(boundMs, 1))
-        if request.failures == 1, error.code == .contended, request.sixteenths(context) < 12 {
-            begin(request, &context)
+        switch request.recordFailure(error, amongRequests: requests.count, &context) {
+        case .refuse(let error): finish(request, .error(error), &context)
+        case .giveUp: giveUp(request, error, &context)
+        case .retryNow: begin(request, &context)
+        case .pause: break
         }
     }
 
@@ -335,9 +305,7 @@ struct TransactionCoordinator {
     private mutating func tick(_ request: Request, _ context: inout NodeContext) {
         let sixteenths = request.sixteenths(context)
         // A retry must learn of a commit even while no attempt can run, as when a partition is down.
-        if sixteenths >= 2, let key = request.body.idempotency?.key, !exchange(&request.hasReadOutcome, with: true) {
-            context.start(.read(.quorum), key: key, for: .transaction(.outcome(request: request.id)))
-        }
+        if sixteenths >= 2, !request.hasReadOutcome { request.readOutcome(&context) }
         func timeout(_ code: ErrorCode, _ detail: String) -> ErrorMessage {
             request.lastFailure ?? ErrorMessage(code: code, detail: detail)
         }
@@ -364,7 +332,7 @@ struct TransactionCoordinator {
             let detail = "the transaction may or may not take effect: no quorum confirmed its commit in time"
             // Any other code would make the client repeat the request.
             let code: ErrorCode = TransactionMutation.unknownCommitRetried.isOn ? .noQuorum : .outcomeUnknown
-            reply(to: request, .error(ErrorMessage(code: code, detail: detail)), &context)
+            request.reply(.error(ErrorMessage(code: code, detail: detail)), &context)
         case .publishing(var response), .replaying(var response, _):
             response.isPending = true
             finish(request, .transacted(response), &context)
@@ -379,14 +347,7 @@ struct TransactionCoordinator {
         guard group.members.contains(where: { $0 !== request && !$0.hasLeftGroup }) else {
             return conclude(group.isShared ? .failed(error) : .refused(error), of: turn, &context)
         }
-        // It stays in the table until the attempt ends, whose steps may carry its id.
-        request.hasLeftGroup = true
-        var response = request.replay ?? .error(error)
-        if case .transacted(var outcome) = response, outcome.failures.isEmpty, !request.body.batches.isEmpty {
-            outcome.isPending = true
-            response = .transacted(outcome)
-        }
-        reply(to: request, response, &context)
+        request.leaveGroup(with: .error(error), &context)
     }
 
     // MARK: Streaks
@@ -520,11 +481,8 @@ struct TransactionCoordinator {
     // MARK: Memory and responses
 
     private mutating func account(_ request: Request) {
-        let body = request.body
-        var bytes = (1 + request.keys.all.count) * Self.overheadBytes + (request.turn?.attempt.bytes ?? 0)
-        for check in body.checks { bytes += check.value.count }
-        for write in body.writes { bytes += write.value.count }
-        for entry in body.batches { bytes += entry.batch.encodedCount }
+        let bytes =
+            (1 + request.keys.all.count) * Self.overheadBytes + (request.turn?.attempt.bytes ?? 0) + request.bodyBytes
         memory.add(bytes - exchange(&request.heldBytes, with: bytes), for: request.channel)
     }
 
@@ -556,17 +514,6 @@ struct TransactionCoordinator {
     private mutating func close(_ request: Request, _ response: Message, _ context: inout NodeContext) {
         requests[request.id] = nil
         memory.add(-request.heldBytes, for: request.channel)
-        reply(to: request, response, &context)
-    }
-
-    private func reply(to request: Request, _ response: Message, _ context: inout NodeContext) {
-        guard let id = request.replyTo.take() else { return }
-        switch response {
-        case .transacted(let outcome) where outcome.isReplayed: context.counters[.transactionsReplayed] += 1
-        case .transacted(let outcome) where outcome.failures.isEmpty: context.counters[.transactionsCommitted] += 1
-        case .transacted: context.counters[.transactionsRefused] += 1
-        default: context.counters[.transactionsFailed] += 1
-        }
-        context.reply(request.channel, id, response)
+        request.reply(response, &context)
     }
 }

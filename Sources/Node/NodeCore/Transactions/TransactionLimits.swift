@@ -1,6 +1,16 @@
 extension CoreLimits {
     /// Bounds and times of transactions. No time here decides an outcome.
     package struct Transactions: Sendable {
+        /// Whether transactions commit by votes (docs/internals/votes.md). Only the simulator sets it.
+        package var usesVotes = false
+        /// Votes that a replica gives at a time. Their plans may take `bytesMax`.
+        package var votesMax = 1_024
+        /// The same with those that it copies.
+        var storedVotesMax: Int { 2 * votesMax }
+        /// An attempt with more voters is slow, because it would hardly be unanimous in time. It is at most 12.
+        package var fastVotersMax = 12
+        /// How far a partition's horizon stays behind the voters' clocks, in milliseconds. An older attempt gets no vote any more.
+        package var horizonAgeMs: UInt64 = 3_000
         /// Attempts that hold keys or publish at a time; at most 256.
         package var slots = 256
         /// Bytes of the requests in flight, with the values that they have read.

@@ -23,6 +23,7 @@ enum TransactionStep {
     case completion(UInt64, PlanCompletion.Stage, item: Int)
     indirect case drain(PartitionID, DeferredDrain.Step)
     case overdueSlot(Key)
+    indirect case vote(VoteStep)
     /// Another operation waits for a key that this node may keep in a streak.
     case recall(Key)
     indirect case configuration(PrimaryCalls.Call)
@@ -43,7 +44,7 @@ enum TransactionStep {
             id.request
         case .completion(let id, _, _), .outcome(let id), .note(let id), .notedBatch(let id): id
         case .primary(let call): if case .transaction(let step) = call.requester { step.request } else { nil }
-        case .ownSlot, .overdueSlot, .recall, .drain, .configuration: nil
+        case .ownSlot, .overdueSlot, .recall, .drain, .configuration, .vote: nil
         }
     }
 }

@@ -77,7 +77,8 @@ struct AdministrativeRequest {
         case .outcome, .response, .settingResponse:
             return role == .tool && verb == "delete" ? Self(verb, "outcomes of idempotency keys", recurs: true) : nil
         case .restore: return Self(verb, "the mark of a restore", recurs: true)
-        case .slot, .pendingOutcome, .transactionsEnabled, .lock, .term, .queueData, .queueLease, .groupMember,
+        case .slot, .decision, .pendingOutcome, .transactionsEnabled, .lock, .term, .queueData, .queueLease,
+            .groupMember,
             .timerPause, .scheduleRoom, .deduplication, .backup:
             return nil
         }

@@ -3,6 +3,7 @@ package enum SystemKeys: String, CaseIterable, Sendable {
     case slot = "txn/"
     case outcome = "txn-outcome/"
     case pendingOutcome = "txn-pending/"
+    case decision = "txn-decision/"
     /// Clusters that ran 0.3.0 to 0.8.0 hold it. Nothing reads it.
     case transactionsEnabled = "txn-enabled"
     case response = "idempotent/"
@@ -83,7 +84,7 @@ package enum SystemKeys: String, CaseIterable, Sendable {
     /// Coordinators refuse a client's write by the same rule, before any replica sees it.
     package var onFullDisk: FullDiskRule {
         switch self {
-        case .topic, .partition, .transactionsEnabled: .always
+        case .topic, .partition, .transactionsEnabled, .decision: .always
         case .lock, .term, .queue, .queueData, .queueLease, .group, .groupMember, .timerPause, .restore, .backup,
             .gateway:
             .withinAllowance
@@ -97,7 +98,7 @@ package enum SystemKeys: String, CaseIterable, Sendable {
         switch self {
         case .outcome, .queueData, .timerID, .timer: .copied
         case .slot, .queue, .group, .topic, .gateway: .rebuilt
-        case .pendingOutcome, .transactionsEnabled, .response, .settingResponse, .lock, .term, .queueLease,
+        case .pendingOutcome, .decision, .transactionsEnabled, .response, .settingResponse, .lock, .term, .queueLease,
             .groupMember, .timerPause,
             .scheduleRoom, .restore, .partition, .deduplication, .backup:
             .omitted
@@ -107,7 +108,8 @@ package enum SystemKeys: String, CaseIterable, Sendable {
     /// `LeftoverDrill` holds each family to it.
     package var end: End {
         switch self {
-        case .outcome, .response, .settingResponse, .lock, .term, .queueLease, .groupMember, .deduplication: .expiry
+        case .outcome, .response, .settingResponse, .lock, .term, .queueLease, .groupMember, .deduplication, .decision:
+            .expiry
         case .pendingOutcome, .queue, .queueData, .group, .timerID, .timer, .timerPause, .restore, .topic, .partition:
             .deletion
         case .slot, .transactionsEnabled, .scheduleRoom, .gateway, .backup: .constantRest
@@ -119,7 +121,8 @@ package enum SystemKeys: String, CaseIterable, Sendable {
         case .outcome, .pendingOutcome, .response, .settingResponse: .outcomes
         case .timer, .timerID, .scheduleRoom: .timers
         case .queue, .queueData, .queueLease, .deduplication: .queues
-        case .slot, .transactionsEnabled, .lock, .term, .group, .groupMember, .timerPause, .restore, .topic, .partition,
+        case .slot, .decision, .transactionsEnabled, .lock, .term, .group, .groupMember, .timerPause, .restore, .topic,
+            .partition,
             .gateway, .backup:
             .coordination
         }

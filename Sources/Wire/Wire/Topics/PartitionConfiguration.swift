@@ -42,6 +42,9 @@ package struct PartitionConfiguration: Hashable, Sendable {
     package var uncleanEpoch: LogEpoch = 0
     /// They follow `uncleanEpoch` in the stored form. A node before 0.5.0 drops them when it changes the configuration.
     package var cuts = LogCuts()
+    /// Every attempt that has committed with an earlier id has had its batch appended, so the log may forget those batches. It is
+    /// in milliseconds since 1970, and follows `cuts` in the stored form unless it is 0.
+    package var horizonMs: UInt64 = 0
 
     package init(
         topic: String, epoch: LogEpoch, primary: NodeID, replicas: [NodeID], target: [NodeID] = [],
@@ -93,8 +96,9 @@ package struct PartitionConfiguration: Hashable, Sendable {
             $0.integer($1.node.rawValue)
             $0.integer($1.logID)
         }
-        if uncleanEpoch > 0 { writer.integer(uncleanEpoch) }
-        if uncleanEpoch > 0, cuts.epoch > 0 { cuts.encode(into: &writer) }
+        if uncleanEpoch > 0 || horizonMs > 0 { writer.integer(uncleanEpoch) }
+        if uncleanEpoch > 0 && cuts.epoch > 0 || horizonMs > 0 { cuts.encode(into: &writer) }
+        if horizonMs > 0 { writer.integer(horizonMs) }
         return writer.bytes
     }
 
@@ -128,6 +132,7 @@ package struct PartitionConfiguration: Hashable, Sendable {
         }
         if reader.remaining > 0 { uncleanEpoch = try reader.integer("unclean epoch") }
         if reader.remaining > 0 { cuts = try LogCuts(from: &reader) }
+        if reader.remaining > 0 { horizonMs = try reader.integer("horizon") }
     }
 
     /// Where the replicas should be, the preferred primary first.

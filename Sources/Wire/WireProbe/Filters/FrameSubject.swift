@@ -25,6 +25,11 @@ package struct FrameSubject {
         case .subscribe(let request): key = request.prefix
         case .hold(let request): key = request.key.bytes
         case .release(let request): key = request.key.bytes
+        case .horizonRequest(let request): key = request.key.bytes
+        case .voteRequest(let request):
+            others.keys = request.plan.keys.map(\.key)
+            others.topics = request.plan.batches.map(\.partition.topic)
+            (key, topic) = (others.keys.first?.bytes, others.topics.first)
         case .publishTagged(let request): topic = request.partition.topic
         case .transact(let request):
             others.keys = request.writes.map(\.key) + request.reads + request.checks.map(\.key)

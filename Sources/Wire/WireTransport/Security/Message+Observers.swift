@@ -23,7 +23,8 @@ extension SystemKeys {
     fileprivate var isOpenToObservers: Bool {
         switch self {
         case .topic, .partition, .queue, .group, .groupMember, .timerPause, .restore, .backup: true
-        case .slot, .outcome, .pendingOutcome, .transactionsEnabled, .response, .settingResponse, .lock, .term,
+        case .slot, .decision, .outcome, .pendingOutcome, .transactionsEnabled, .response, .settingResponse, .lock,
+            .term,
             .queueData, .queueLease,
             .timerID, .timer, .scheduleRoom, .gateway, .deduplication:
             false

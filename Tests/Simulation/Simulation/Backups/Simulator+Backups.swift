@@ -65,7 +65,9 @@ extension Simulator {
 
         var plans = CommittedPlans()
         for (_, cell) in try cells(under: TransactionSlot.keyPrefix, in: cut) { try plans.add(slot: cell) }
-        for (key, cell) in try cells(under: [], in: cut) where plans.finished(cell, of: key).content != .tombstone {
+        let votes = cluster.limits.transactions.usesVotes ? try CutVotes(reading: cut) { read($0, in: cut) } : nil
+        for (key, cell) in try cells(under: [], in: cut, voted: votes?.cells ?? [])
+        where plans.finished(cell, of: key).content != .tombstone {
             backup.keys.insert(key)
             if cell.intent != nil { statistics.add(.outcomes, "keys finished by backups") }
         }
@@ -76,7 +78,8 @@ extension Simulator {
             if let partition = CutPartition(id, stored.flatMap { PartitionConfiguration($0) }, in: cut) {
                 log = try readAnyLog(of: partition, in: cut)
             }
-            var planned = plans.batches(for: id)
+            var planned =
+                votes?.batches(for: id, stored.flatMap { PartitionConfiguration($0) }) ?? plans.batches(for: id)
             for batch in log.batches { planned.markFound(batch) }
             let missing = planned.missingBatches(after: log.offsets.upperBound)
             statistics.add(.outcomes, "batches finished by backups", missing.count)
@@ -124,8 +127,10 @@ extension Simulator {
         return (log.offsets, try batches(of: log, in: cut))
     }
 
-    private func cells(under prefix: [UInt8], in cut: Cut) throws(CutError) -> [(key: Key, cell: Cell)] {
-        var scan = CutScan(cut, prefix: prefix)
+    private func cells(under prefix: [UInt8], in cut: Cut, voted: [ReplicaPage.Item] = []) throws(CutError) -> [(
+        key: Key, cell: Cell
+    )] {
+        var scan = CutScan(cut, prefix: prefix, voted: voted)
         var found: [(key: Key, cell: Cell)] = []
         while let requests = scan.requests { found += try scan.receive(read(requests, in: cut)) }
         return found

@@ -58,6 +58,13 @@ package enum Trace {
         case .error(let body): "error \(body.code)"
         case .hold(let body): "Hold \(key(body.key)) for \(ballot(body.intent.attempt))"
         case .release(let body): "Release \(key(body.key)) of \(ballot(body.attempt)) to \(cell(body.planned))"
+        case .voteRequest(let body):
+            "Vote\(body.plan.isSlow ? " slowly" : "") on \(ballot(body.plan.id)) "
+                + body.plan.keys.map { "\(key($0.key))@\(ballot($0.expected))\($0.cell.map { "=" + cell($0) } ?? "")" }
+                .joined(separator: " ")
+        case .voteAnswer(let body): "\(body.outcome)"
+        case .voteQuery(let body): "Query \(ballot(body.id))"
+        case .voteUpdate(let body): "Update \(ballot(body.id)) \(body.verdict) \(body.published)"
         case .produce(let body): "produce \(body.batch.count)"
         case .produced(let body): "produced at \(body.baseOffset)"
         case .fetch(let body): "fetch from \(body.offset)"

@@ -33,6 +33,9 @@ package final class VirtualCluster {
         let node: Int
     }
 
+    /// Whether the clusters that this task creates commit transactions by votes.
+    @TaskLocal package static var usesVotes = false
+
     let virtualNodes: [VirtualNode]
     /// The true time.
     package private(set) var nowMs = startMs
@@ -71,6 +74,8 @@ package final class VirtualCluster {
     /// Who follows it.
     weak var observer: (any ClusterObserver)?
     weak var driver: (any ClusterDriver)?
+    /// The ids of the attempts that have got a vote. Each is the ballot of several keys, and was never prepared.
+    private(set) var attempts: Set<Ballot> = []
     /// What was counted.
     private(set) var counts = NetworkCounts()
     /// A digest of everything that has arrived anywhere, in order: equal runs have equal digests.
@@ -103,6 +108,7 @@ package final class VirtualCluster {
         entropy = SplitMix64(seed: ~seed)
         var limits = limits
         limits.bootstrapExpect = initialMembers
+        limits.transactions.usesVotes = Self.usesVotes
         self.limits = limits
         for index in virtualNodes.indices { boot(index) }
     }
@@ -414,7 +420,12 @@ package final class VirtualCluster {
     private func perform(_ index: Int, after before: JournalSequence) {
         let virtual = virtualNodes[index]
         if let observer, virtual.store.applied > before {
-            for entry in virtual.store.entries(after: before) { observer.happened(.applied(index, entry)) }
+            for entry in virtual.store.entries(after: before) {
+                if case .register(let key, let state) = entry, key.bytes.starts(with: StoredVote.keyPrefix) {
+                    attempts.insert(state.promised)
+                }
+                observer.happened(.applied(index, entry))
+            }
         }
         var outputs = spareOutputs
         spareOutputs = []

@@ -36,7 +36,7 @@ struct BallotsAreUsedOnce: Invariant {
                     "n\(node + 1) prepares with \(Trace.ballot(prepare.ballot)), and has come to \(Trace.ballot(known.before)) in a run before"
             }
             return use(prepare.ballot, prepare.key, nil, by: node, cluster)
-        case .sent(let node, _, .accept(let accept)):
+        case .sent(let node, _, .accept(let accept)) where !cluster.attempts.contains(accept.ballot):
             return use(accept.ballot, accept.key, accept.cell, by: node, cluster)
         default: return nil
         }

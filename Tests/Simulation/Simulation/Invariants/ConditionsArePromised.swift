@@ -15,6 +15,7 @@ struct ConditionsArePromised: Invariant {
         self.sinceMs = sinceMs
         guard case .sent(let node, _, .accept(let accept)) = event, accept.ballot.node == node.nodeID,
             accept.cell.base != nil, isFirstProposal(accept), !accept.key.isLocal,
+            !cluster.attempts.contains(accept.ballot),
             accept.ballot.time.milliseconds >= sinceMs, proposed.insert(accept.ballot).inserted,
             let ring = cluster.virtualNodes[node].node?.ring,
             // What is on its own disk already was proposed before, perhaps to itself alone.

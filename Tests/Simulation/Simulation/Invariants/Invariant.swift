@@ -15,7 +15,8 @@ enum Invariants {
     static func all(_ workload: Workload) -> [any Invariant] {
         switch workload {
         case .registers, .queues: ofRegisters()
-        case .logs, .transactions, .backups, .timers, .retries, .names, .claims, .recoveries, .shapes, .outages, .sites,
+        case .logs, .transactions, .votes, .backups, .timers, .retries, .names, .claims, .recoveries, .shapes, .outages,
+            .sites,
             .drills, .watches, .readers:
             ofRegisters() + ofLogs()
         // It runs no nodes, but only their clocks, which `ClockCluster` checks at every step.
@@ -31,7 +32,7 @@ enum Invariants {
             OnlyOldCellsAreDropped(), DamagedKeysAreRecovered(),
             CopiesAreOfMajorities(), GivenUpIsGone(), OldImagesAreSilent(), ReadsNeverBlock(), PreparesAreCurrent(),
             ListedExpiriesAreUnpromised(), GivenPromisesHold(),
-        ]
+        ] + (VirtualCluster.usesVotes ? [VotesAreEarned(), VerdictsHold()] : [])
     }
 }
 

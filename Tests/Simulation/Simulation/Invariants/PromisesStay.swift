@@ -25,7 +25,8 @@ struct PromisesStay: Invariant {
             let isCopying =
                 cluster.virtualNodes[node].node?.ring?.next != nil || cluster.virtualNodes[node].store.hasLostState
                 || cluster.virtualNodes[node].store.fact(.stateLoss)?.isEmpty == false
-            if now > was, now < before.promised, !isCopying {
+            // A vote was given under the promises of its time.
+            if now > was, now < before.promised, !isCopying, !cluster.attempts.contains(now) {
                 return
                     "n\(node + 1) accepts \(Trace.ballot(now)) for \(key) though it has promised \(Trace.ballot(before.promised))"
             }

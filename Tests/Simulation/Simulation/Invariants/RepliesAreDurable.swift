@@ -38,11 +38,15 @@ struct RepliesAreDurable: Invariant {
     ) -> String? {
         guard !forgotten.contains(NodeKey(node: node, key: key)) else { return nil }
         let durable = cluster.virtualNodes[node].store.durableRegister(key)
-        if cluster.virtualNodes[node].store.durablePromise(key) < promised {
+        // A vote on the disk stands for its cells.
+        let voted = accepted.map(\.ballot).flatMap {
+            cluster.attempts.contains($0) && cluster.virtualNodes[node].store.hasDurableVote($0) ? $0 : nil
+        }
+        if cluster.virtualNodes[node].store.durablePromise(key) < promised, promised != voted {
             return
                 "n\(node + 1) answers with a \(what) of \(Trace.ballot(promised)) for \(key); on its disk is \(Trace.ballot(durable.promised))"
         }
-        guard let accepted, durable.accepted?.ballot ?? .zero < accepted.ballot else { return nil }
+        guard let accepted, voted == nil, durable.accepted?.ballot ?? .zero < accepted.ballot else { return nil }
         return
             "n\(node + 1) answers with a \(what) of \(key) at \(Trace.ballot(accepted.ballot)); on its disk is \(Trace.ballot(durable.accepted?.ballot ?? .zero))"
     }

@@ -6,7 +6,13 @@ import Wire
 struct VersionsAreImmutable: Invariant {
     let name = "versions"
 
-    private var cells: [Ballot: (key: Key, cell: Cell)] = [:]
+    private struct Version: Hashable {
+        let ballot: Ballot
+        /// Set with votes, where all cells of an attempt have its id.
+        let key: Key?
+    }
+
+    private var cells: [Version: (key: Key, cell: Cell)] = [:]
 
     mutating func check(_ event: ClusterEvent, in cluster: VirtualCluster) -> String? {
         guard case .applied(let node, .register(let key, let state)) = event, var cell = state.accepted?.cell,
@@ -16,8 +22,9 @@ struct VersionsAreImmutable: Invariant {
         if let ballot = state.accepted?.ballot, ballot < cell.version {
             return "n\(node + 1) accepts version \(Trace.ballot(cell.version)) of \(key) under \(Trace.ballot(ballot))"
         }
-        guard let known = cells[cell.version] else {
-            cells[cell.version] = (key, cell)
+        let version = Version(ballot: cell.version, key: cluster.limits.transactions.usesVotes ? key : nil)
+        guard let known = cells[version] else {
+            cells[version] = (key, cell)
             return nil
         }
         guard known.key != key || known.cell != cell else { return nil }

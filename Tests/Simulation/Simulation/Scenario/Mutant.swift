@@ -9,6 +9,7 @@ package enum Mutant: CaseIterable, Sendable {
     case node(Mutation)
     case queue(QueueMutation)
     case transaction(TransactionMutation)
+    case vote(VoteMutation)
     case timer(TimerMutation)
     case retry(RetryMutation)
     case recovery(RecoveryMutation)
@@ -22,12 +23,14 @@ package enum Mutant: CaseIterable, Sendable {
         + TimerMutation.allCases.map(timer) + RetryMutation.allCases.map(retry)
         + RecoveryMutation.allCases.map(recovery) + ClaimMutation.allCases.map(claim) + LinkMutation.allCases.map(link)
         + GossipMutation.allCases.map(gossip) + SiteMutation.allCases.map(site)
+        + VoteMutation.allCases.map(vote)
 
     package var name: String {
         switch self {
         case .node(let mutation): mutation.rawValue
         case .queue(let mutation): mutation.rawValue
         case .transaction(let mutation): mutation.rawValue
+        case .vote(let mutation): mutation.rawValue
         case .timer(let mutation): mutation.rawValue
         case .retry(let mutation): mutation.rawValue
         case .recovery(let mutation): mutation.rawValue

@@ -46,6 +46,7 @@ extension Scenario {
         case .node(.copyWithoutFloor): clusterDrill == .movedPromises
         case .link(.levelsOntoDeadNode): Outage.isSingleStop(seed: seed)
         case .transaction(let mutation): transactions.map { suits(mutation, $0) } ?? false
+        case .vote(let mutation): suits(mutation)
         default: true
         }
     }

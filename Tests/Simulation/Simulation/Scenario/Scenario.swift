@@ -64,7 +64,7 @@ package struct Scenario: Sendable {
         case .registers, .groups, .queues, .timers, .clocks, .retries, .names, .claims, .recoveries, .shapes, .outages,
             .sites, .drills, .watches, .readers:
             drawCluster()
-        case .logs, .transactions, .backups: drawLogCluster()
+        case .logs, .transactions, .votes, .backups: drawLogCluster()
         }
         limits.transactions.searchesUnasked = false
         limits.timers.searchesStore = false
@@ -90,9 +90,10 @@ package struct Scenario: Sendable {
             drawPinLimits()
         case .groups: drawGroups()
         case .queues: drawQueues()
-        case .transactions:
+        case .transactions, .votes:
             drawLogClients()
             drawTransactions()
+            if workload == .votes { drawVotes() }
         }
     }
 

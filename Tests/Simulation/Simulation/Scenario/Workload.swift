@@ -15,6 +15,8 @@ package enum Workload: CaseIterable, Sendable {
     case queues
     /// Transactions over keys, a lock, a queue and topics.
     case transactions
+    /// The same by votes, with retention. Some seeds run another workload with votes instead.
+    case votes
     /// Delayed records and a schedule. `TimerRun` takes only the seed from the scenario.
     case timers
     /// The cluster's time under wrong clocks. `ClockRun` takes only the seed from the scenario.
@@ -40,13 +42,14 @@ package enum Workload: CaseIterable, Sendable {
     /// Queues and groups that lag behind the default retention. `ReaderRun` takes only the seed from the scenario.
     case readers
 
-    var hasLogs: Bool { self == .logs || self == .transactions || self == .backups }
+    var hasLogs: Bool { self == .logs || self == .transactions || self == .votes || self == .backups }
 
     /// The one that should notice that a rule is broken.
     package init(of mutant: Mutant) {
         switch mutant {
         case .queue: self = .queues
         case .transaction: self = .transactions
+        case .vote: self = .votes
         case .retry(.namedWriteTakesPromisedPath), .retry(.namedVersionBelowBase), .retry(.overwriteProvesMissing),
             .retry(.twoChangesProveMissing), .retry(.refusalGetsName), .retry(.forgottenWriteCountsAsMissing):
             self = .names

@@ -153,7 +153,13 @@ extension Simulator {
         guard scenario.transactions != nil else { return }
         checkSerialOrder()
         checkVersions()
-        if let drill = TransactionDrill(seed: scenario.seed), let problem = drill.run() {
+        let usesVotes = cluster.limits.transactions.usesVotes
+        if let drill = TransactionDrill(seed: scenario.seed), !usesVotes || VoteDrill.shared.contains(drill.kind),
+            let problem = drill.run()
+        {
+            fail("\(drill.kind)", problem)
+        }
+        if usesVotes, let drill = VoteDrill(seed: scenario.seed), let problem = drill.run() {
             fail("\(drill.kind)", problem)
         }
     }
@@ -217,11 +223,12 @@ extension Simulator {
 }
 
 extension VirtualCluster {
-    /// A slot of which some node has a plan.
+    /// A slot of which some node has a plan, or the key of some node's vote.
     var slotWithPlan: Key? {
         stores.flatMap(\.registers).filter { key, state in
-            key.bytes.starts(with: TransactionSlot.keyPrefix)
-                && (try? TransactionSlot(state.accepted?.cell))?.plan != nil
+            key.bytes.starts(with: StoredVote.keyPrefix)
+                || key.bytes.starts(with: TransactionSlot.keyPrefix)
+                    && (try? TransactionSlot(state.accepted?.cell))?.plan != nil
         }.map(\.key).min()
     }
 }

@@ -34,6 +34,7 @@ struct TransactionClients {
     var calls: [Call] = []
     /// When a consumer first saw each batch.
     var seenAt: [Int: UInt64] = [:]
+    var deletions = DeletedBatches()
     private(set) var sightings: [Sighting] = []
     private let script: TransactionScript
 

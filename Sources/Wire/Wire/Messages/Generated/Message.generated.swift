@@ -80,6 +80,23 @@ package enum Message: Hashable, Sendable {
     indirect case release(ReleaseKey)
     /// Appends a committed transaction's batch unless the log has it already.
     indirect case publishTagged(PublishTagged)
+    /// Asks a replica to store a plan as its vote, which locks its keys there.
+    indirect case voteRequest(VoteRequest)
+    /// `voted` if the replica has the vote on its disk, and `late` if it has none and will give none.
+    indirect case voteAnswer(VoteAnswer)
+    /// Asks whether a replica has voted.
+    indirect case voteQuery(VoteQuery)
+    /// Reports an attempt's verdict.
+    indirect case voteUpdate(VoteUpdate)
+    /// Asks for the votes that still have records to publish: those for the partition whose register the key is, or
+    /// else those that write the key.
+    indirect case horizonRequest(HorizonRequest)
+    /// What a replica knows of such votes.
+    indirect case horizon(Horizon)
+    /// Asks for the plans of a replica's votes.
+    indirect case votesRequest(VotesRequest)
+    /// A page of a replica's votes.
+    indirect case votesPage(VotesPage)
     /// Creates a topic unless it exists.
     indirect case createTopic(CreateTopic)
     /// Describes topics.
@@ -307,6 +324,14 @@ package enum Message: Hashable, Sendable {
         case .held: .held
         case .release: .release
         case .publishTagged: .publishTagged
+        case .voteRequest: .voteRequest
+        case .voteAnswer: .voteAnswer
+        case .voteQuery: .voteQuery
+        case .voteUpdate: .voteUpdate
+        case .horizonRequest: .horizonRequest
+        case .horizon: .horizon
+        case .votesRequest: .votesRequest
+        case .votesPage: .votesPage
         case .createTopic: .createTopic
         case .describeTopics: .describeTopics
         case .topics: .topics
@@ -440,6 +465,14 @@ package enum Message: Hashable, Sendable {
         case .held(let body): body.encode(into: &writer)
         case .release(let body): body.encode(into: &writer)
         case .publishTagged(let body): body.encode(into: &writer)
+        case .voteRequest(let body): body.encode(into: &writer)
+        case .voteAnswer(let body): body.encode(into: &writer)
+        case .voteQuery(let body): body.encode(into: &writer)
+        case .voteUpdate(let body): body.encode(into: &writer)
+        case .horizonRequest(let body): body.encode(into: &writer)
+        case .horizon(let body): body.encode(into: &writer)
+        case .votesRequest(let body): body.encode(into: &writer)
+        case .votesPage(let body): body.encode(into: &writer)
         case .createTopic(let body): body.encode(into: &writer)
         case .describeTopics(let body): body.encode(into: &writer)
         case .topics(let body): body.encode(into: &writer)
@@ -573,6 +606,14 @@ package enum Message: Hashable, Sendable {
         case .held: self = .held(try KeyHeld(from: &reader))
         case .release: self = .release(try ReleaseKey(from: &reader))
         case .publishTagged: self = .publishTagged(try PublishTagged(from: &reader))
+        case .voteRequest: self = .voteRequest(try VoteRequest(from: &reader))
+        case .voteAnswer: self = .voteAnswer(try VoteAnswer(from: &reader))
+        case .voteQuery: self = .voteQuery(try VoteQuery(from: &reader))
+        case .voteUpdate: self = .voteUpdate(try VoteUpdate(from: &reader))
+        case .horizonRequest: self = .horizonRequest(try HorizonRequest(from: &reader))
+        case .horizon: self = .horizon(try Horizon(from: &reader))
+        case .votesRequest: self = .votesRequest(try VotesRequest(from: &reader))
+        case .votesPage: self = .votesPage(try VotesPage(from: &reader))
         case .createTopic: self = .createTopic(try CreateTopic(from: &reader))
         case .describeTopics: self = .describeTopics(try DescribeTopics(from: &reader))
         case .topics: self = .topics(try Topics(from: &reader))

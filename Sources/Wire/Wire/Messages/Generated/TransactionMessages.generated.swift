@@ -483,7 +483,8 @@ package struct ReleaseKey: Hashable, Sendable {
 /// Appends a committed transaction's batch unless the log has it already.
 package struct PublishTagged: Hashable, Sendable {
     package var partition: PartitionID
-    /// Where the search begins: a high watermark from before the commit.
+    /// Where the search begins: a high watermark from before the commit, or 2⁶⁴ − 1 for the append time that the
+    /// batch states.
     package var from: Offset
     /// Its producer is 0, and its sequence the transaction's random tag.
     package var batch: RecordBatch
