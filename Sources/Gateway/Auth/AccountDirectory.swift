@@ -68,10 +68,11 @@ final class AccountDirectory: Sendable {
     /// `nowMs`, for sessions.
     var now: Date { Date(timeIntervalSince1970: Double(nowMs()) / 1_000) }
 
-    /// Whether there is nobody who could sign in or show a token. Throws while that is not known.
-    func isEmpty() async throws -> Bool {
+    /// Whether there is nobody who could sign in or show a token. Throws while that is not known. With `isCurrent`, a first
+    /// account that was made a moment ago counts.
+    func isEmpty(isCurrent: Bool = false) async throws -> Bool {
         guard configured.isEmpty else { return false }
-        return try await stored.value().accounts.isEmpty
+        return try await all { !isCurrent || !$0.accounts.isEmpty }.accounts.isEmpty
     }
 
     /// The same as far as nothing has to be asked for that; nil when it has.

@@ -19,7 +19,7 @@ struct SessionRoutes {
     private func signIn(_ call: Call) async throws -> Response {
         let body = try call.fields()
         let (name, password) = (body["username"].text, body["password"].text)
-        guard try await !services.accounts.isEmpty() else {
+        guard try await !services.accounts.isEmpty(isCurrent: true) else {
             throw Problem(
                 .unauthorized, "no_users", "Nobody can sign in here",
                 "there are no users yet: stormo user add NAME --role admin",

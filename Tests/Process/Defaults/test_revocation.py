@@ -19,6 +19,16 @@ def test_a_new_secret_works_at_once_on_every_gateway(site):
         assert site.send("POST", "/login", None, 1, json={"username": f"{name}-user", "password": PASSWORD}).is_success
 
 
+def test_the_first_user_signs_in_at_once_where_nobody_could_a_moment_ago(site):
+    def sign_in():
+        return site.send("POST", "/login", None, 1, json={"username": "ada", "password": PASSWORD})
+
+    creation = kit.in_background(lambda: site.send("PUT", "/users/ada", json={"role": "client", "password": PASSWORD}))
+    assert sign_in().json().get("code") in ("no_users", None)
+    creation().raise_for_status()
+    assert sign_in().is_success
+
+
 def test_a_waiting_request_gets_nothing_after_its_revocation(site):
     def begin_to_wait(token, name):
         requests = [
