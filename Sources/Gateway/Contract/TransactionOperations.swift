@@ -46,16 +46,26 @@ extension Schema {
         .required("topic", .text(1...WireLimits.nameBytesMax)), .required("id", .text(1...ScheduleLimits.idBytesMax)),
     ]).named("TransactionCancel")
 
-    fileprivate static let transaction = closed([
-        .optional("checks", .list(check, 0...WireLimits.transactionKeysMax)),
-        .optional("reads", .list(.keyName, 0...WireLimits.transactionKeysMax)),
+    private static let checks = Member.optional("checks", .list(check, 0...WireLimits.transactionKeysMax))
+
+    private static let effects: [Member] = [
         .optional("writes", .list(write, 0...WireLimits.transactionKeysMax), "Each key at most once."),
         .optional("records", .list(publish, 0...WireLimits.transactionRecordsMax)),
         .optional("acks", .list(ack, 0...WireLimits.transactionRecordsMax)),
         .optional(
             "cancels", .list(cancel, 0...WireLimits.transactionKeysMax / 3),
             "Delayed records to cancel, if they still wait."),
-    ]).named("Transaction")
+    ]
+
+    fileprivate static let transaction = closed(
+        [checks, .optional("reads", .list(.keyName, 0...WireLimits.transactionKeysMax))] + effects
+    ).named("Transaction")
+
+    fileprivate static let submission = closed([
+        .required("idempotency_key", .text(1...255), "It shares its outcome with the header of `POST /txn`."),
+        .required("transaction", closed([checks] + effects).named("TransactionWithoutReads")),
+        .optional("respond_async", .flag, "As the header `Prefer`."),
+    ])
 
     private static let stored: [Member] = [.optional("version", .version), .optional("expires_at", .moment)]
 
@@ -104,6 +114,25 @@ extension Operation {
             .problem(.contentTooLarge, "transaction_too_large", "it exceeds a limit"),
             .problem(.unprocessableContent, "invalid_receipt", "the queue did not issue a receipt"),
             .problem(.serviceUnavailable, "contended", "other requests kept using its keys; nothing was changed"),
+        ]
+    ).carryingValues(1)
+
+    static let transactMany = Operation(
+        "transactMany", .keys, "Runs many independent transactions at once, each with its own outcome.",
+        details:
+            "If any entry is invalid or forbidden, nothing runs. After \(TransactionRoutes.batchWaitMs) ms, and once half of them have ended, the others get status 504 and go on.",
+        body: .closed([.required("transactions", .list(.submission, 1...TransactionRoutes.batchMax))]).example(
+            #"{"transactions":[{"idempotency_key":"a7","transaction":{"writes":[{"key":"visits","increment":1}]}}]}"#),
+        idempotencyKey: .ignored,
+        answers: [
+            .json(
+                .object([
+                    .required(
+                        "results", .list(.object([.required("status", .whole(200...599))])),
+                        "For each entry, the status and the members of the response that `POST /txn` would give.")
+                ])),
+            .problem(.conflict, "computed_key", "an application computes one of the keys"),
+            .problem(.unprocessableContent, "invalid_receipt", "a receipt has the wrong form"),
         ]
     ).carryingValues(1)
 }

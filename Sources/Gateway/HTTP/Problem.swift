@@ -66,20 +66,22 @@ package struct Problem: Error, Sendable, CustomStringConvertible {
     /// The document's bytes; `instance` names this occurrence.
     package func body(instance: String) -> [UInt8] {
         var writer = JSONWriter(capacity: 512)
-        writer.object {
-            $0.member("type", "urn:stormo:problem:\(code)")
-            $0.member("title", title)
-            $0.member("status", status.code)
-            $0.member("detail", detail)
-            $0.member("instance", instance)
-            $0.member("code", code)
-            if !errors.isEmpty {
-                $0.name("errors")
-                FieldError.write(errors, to: &$0)
-            }
-            members?(&$0)
-        }
+        writer.object { writeMembers(instance: instance, to: &$0) }
         return writer.bytes
+    }
+
+    func writeMembers(instance: String, to writer: inout JSONWriter) {
+        writer.member("type", "urn:stormo:problem:\(code)")
+        writer.member("title", title)
+        writer.member("status", status.code)
+        writer.member("detail", detail)
+        writer.member("instance", instance)
+        writer.member("code", code)
+        if !errors.isEmpty {
+            writer.name("errors")
+            FieldError.write(errors, to: &writer)
+        }
+        members?(&writer)
     }
 
     /// The answer.

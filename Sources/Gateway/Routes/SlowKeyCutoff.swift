@@ -1,8 +1,8 @@
 import NIOCore
 import Synchronization
 
-/// Decides when a read of many keys stops waiting for its slow ones: once the caller's patience has ended, and at least half of the
-/// keys have a result. With fewer, the cluster is slow, and asking again would only add to its work.
+/// Decides when a request with many entries stops waiting for its slow ones: once the caller's patience has ended, and at least half of the
+/// entries have a result. With fewer, the cluster is slow, and asking again would only add to its work.
 struct SlowKeyRule<Value> {
     private var results: [Value?]
     private var count = 0
@@ -11,11 +11,11 @@ struct SlowKeyRule<Value> {
 
     init(keys: Int) { results = Array(repeating: nil, count: keys) }
 
-    /// Each of these methods returns the results so far if the read ends now, which happens at most once.
+    /// Each of these methods returns the results so far if the request ends now, which happens at most once.
     mutating func store(_ value: Value, at index: Int) -> [Value?]? {
         results[index] = value
         count += 1
-        return endIfDue()
+        return count == results.count ? end() : endIfDue()
     }
 
     mutating func endPatience() -> [Value?]? {
@@ -38,9 +38,11 @@ final class SlowKeyCutoff<Value: Sendable>: Sendable {
         self.completion = completion
     }
 
+    @discardableResult
     func startTimer(ms: Int, on loop: any EventLoop) -> Scheduled<Void> {
-        loop.scheduleTask(in: .milliseconds(Int64(ms))) { [self] in
-            if let results = rule.withLock({ $0.endPatience() }) { completion(results) }
+        loop.scheduleTask(in: .milliseconds(Int64(ms))) { [weak self] in
+            guard let self, let results = rule.withLock({ $0.endPatience() }) else { return }
+            completion(results)
         }
     }
 

@@ -146,7 +146,7 @@ extension JSONWriter {
 extension FieldReader {
     fileprivate mutating func list(_ name: String) -> [JSONValue] { has(name) ? elements(name) ?? [] : [] }
 
-    fileprivate mutating func entries<Entry>(_ name: String, _ read: (inout FieldReader) -> Entry?) -> [Entry] {
+    mutating func entries<Entry>(_ name: String, _ read: (inout FieldReader) -> Entry?) -> [Entry] {
         list(name).enumerated().compactMap { index, element in
             guard case .object(let object) = element else {
                 add("\(name)[\(index)]", "expected an object, found \(element.kind)")

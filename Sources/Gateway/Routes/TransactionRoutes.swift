@@ -1,41 +1,137 @@
 import HTTPTypes
 import JSON
+import NIOCore
 package import StormoClient
 import Wire
 import WireTransport
 
-/// One request that checks and writes keys, publishes records and acknowledges messages.
+/// Transactions, which check and write keys, publish records and acknowledge messages.
 struct TransactionRoutes {
     let services: GatewayServices
 
+    /// Transactions in one request.
+    static let batchMax = 128
+    /// After so many milliseconds, a batch is answered without its slow transactions.
+    static let batchWaitMs = 250
+
     var routes: [Route] {
-        [Route(.post, "/txn", .client, Operation.transact.quick.checkedByHandler, touches: .eachEntry, transact)]
+        [
+            Route(.post, "/txn", .client, Operation.transact.quick.checkedByHandler, touches: .eachEntry, transact),
+            Route(
+                .post, "/txn/batch", .client, Operation.transactMany.quick.checkedByHandler, touches: .eachEntry,
+                transactMany),
+        ]
     }
 
     private func transact(_ call: Call) async throws -> Response {
-        let transaction = try TransactionDocument.transaction(
-            call.json, of: call.body, nowMs: services.client.timeOfDayMs)
-        try authorize(transaction, for: call.identity)
-        try await requireStored("checks", transaction.checks.map(\.key))
-        try await requireStored("reads", transaction.reads)
-        try await requireStored("writes", transaction.writes.map(\.key))
-        let key = call.head.headers.idempotencyKey
+        let transaction = try await admit(call.json, of: call)
         // A short request can read megabytes.
         let memory = transaction.reads.isEmpty ? nil : try await services.context.memory.reservePage(for: call)
         defer { memory?.release() }
-        let result = try await services.client.transact(
-            transaction, idempotencyKey: key, scope: IdempotentAnswers.scope(of: call.identity),
-            waitsForRecords: !Self.prefersEarlyResponse(call))
-        guard result.isCommitted else {
-            let refusal = TransactionDocument.refusal(result, of: transaction)
-            throw result.isReplayed ? refusal.replayed : refusal
-        }
+        let result = try await commit(
+            Submission(
+                transaction: transaction, key: call.head.headers.idempotencyKey,
+                waitsForRecords: !Self.prefersEarlyResponse(call)),
+            for: call.identity)
         let headers: HTTPFields = result.isReplayed ? [.idempotencyReplayed: "true"] : [:]
-        services.context.keyWaits.wake(transaction.writes.lazy.map { $0.key })
         return .object(status: result.isPending ? .accepted : .ok, headers: headers) {
             TransactionDocument.writeMembers(of: result, for: transaction, to: &$0)
         }
     }
+
+    private struct Submission: Sendable {
+        let transaction: Transaction
+        let key: String?
+        let waitsForRecords: Bool
+    }
+
+    /// Parses a transaction, and checks that its caller may run it.
+    private func admit(_ json: JSONValue, of call: Call) async throws -> Transaction {
+        let transaction = try TransactionDocument.transaction(json, of: call.body, nowMs: services.client.timeOfDayMs)
+        try authorize(transaction, for: call.identity)
+        try await requireStored("checks", transaction.checks.map(\.key))
+        try await requireStored("reads", transaction.reads)
+        try await requireStored("writes", transaction.writes.map(\.key))
+        return transaction
+    }
+
+    /// Throws the problem of a refusal.
+    private func commit(_ submission: Submission, for identity: Identity) async throws -> TransactionResult {
+        let transaction = submission.transaction
+        let result = try await services.client.transact(
+            transaction, idempotencyKey: submission.key, scope: IdempotentAnswers.scope(of: identity),
+            waitsForRecords: submission.waitsForRecords)
+        guard result.isCommitted else {
+            let refusal = TransactionDocument.refusal(result, of: transaction)
+            throw result.isReplayed ? refusal.replayed : refusal
+        }
+        services.context.keyWaits.wake(transaction.writes.lazy.map { $0.key })
+        return result
+    }
+
+    // MARK: Many at once
+
+    private typealias Outcome = Result<TransactionResult, Problem>
+
+    private static let stillRunning = Problem(
+        .gatewayTimeout, "outcome_unknown", "The transaction is still running",
+        "the others were faster: send it to POST /txn with its key")
+
+    private func transactMany(_ call: Call) async throws -> Response {
+        let (submissions, identity) = (try await submissions(of: call), call.identity)
+        let outcomes = await withCheckedContinuation { (next: CheckedContinuation<[Outcome?], Never>) in
+            let cutoff = SlowKeyCutoff<Outcome>(keys: submissions.count) { next.resume(returning: $0) }
+            cutoff.startTimer(ms: Self.batchWaitMs, on: call.channel.eventLoop)
+            for (index, submission) in submissions.enumerated() {
+                Task {
+                    do { cutoff.store(.success(try await commit(submission, for: identity)), at: index) } catch {
+                        cutoff.store(.failure(Pipeline.problem(of: error)), at: index)
+                    }
+                }
+            }
+        }
+        return .object {
+            $0.objects("results", Array(zip(submissions, outcomes))) { entry, writer in
+                switch entry.1 ?? .failure(Self.stillRunning) {
+                case .success(let result):
+                    writer.member("status", result.isPending ? 202 : 200)
+                    TransactionDocument.writeMembers(of: result, for: entry.0.transaction, to: &writer)
+                case .failure(let problem): problem.writeMembers(instance: call.record.instance, to: &writer)
+                }
+            }
+        }
+    }
+
+    private func submissions(of call: Call) async throws -> [Submission] {
+        var fields = try FieldReader(call)
+        fields.refuseOthers(than: ["transactions"])
+        let entries = fields.entries("transactions") { entry -> (JSONValue, String?, Bool)? in
+            entry.refuseOthers(than: ["idempotency_key", "transaction", "respond_async"])
+            let json = entry.member("transaction", "an object without reads") { json -> JSONValue? in
+                guard case .object(let members) = json, members["reads"] == nil else { return nil }
+                return json
+            }
+            let (key, isAsync) = (entry.text("idempotency_key", bytesMax: 255), entry.isSet("respond_async"))
+            return json.map { ($0, key, isAsync) }
+        }
+        try fields.check()
+        guard (1...Self.batchMax).contains(entries.count) else {
+            throw Problem.invalidBody([
+                FieldError(
+                    field: "transactions", detail: "expected 1 to \(Self.batchMax) entries, found \(entries.count)")
+            ])
+        }
+        var submissions: [Submission] = []
+        for (index, (json, key, isAsync)) in entries.enumerated() {
+            do {
+                submissions.append(
+                    Submission(transaction: try await admit(json, of: call), key: key, waitsForRecords: !isAsync))
+            } catch let problem as Problem { throw problem.naming("transactions[\(index)]") }
+        }
+        return submissions
+    }
+
+    // MARK: Checks
 
     /// Whether the header `Prefer` has `respond-async` (RFC 7240).
     private static func prefersEarlyResponse(_ call: Call) -> Bool {

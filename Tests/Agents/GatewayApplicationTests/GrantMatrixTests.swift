@@ -133,7 +133,11 @@ struct GrantMatrixTests {
         case .body(_, _, let name): body = #"{"\#(name)":"7"}"#
         case .bodyNames:
             body = try #require(Self.bodies[route.path.replacing("/key/", with: "/kv/")], "\(route.path) needs a body")
-        case .eachEntry: body = #"{"records":[{"topic":"7","value":1}]}"#
+        case .eachEntry:
+            body = #"{"records":[{"topic":"7","value":1}]}"#
+            if route.path == "/txn/batch" {
+                body = #"{"transactions":[{"idempotency_key":"7","transaction":\#(body)}]}"#
+            }
         default: break
         }
         return try await LimitedAccount(gateway: gateway, name: holder.grant, token: holder.token).call(

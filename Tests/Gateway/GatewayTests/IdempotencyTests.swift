@@ -169,7 +169,7 @@ import Wire
                 "PUT /tokens/x", "DELETE /tokens/x", "POST /tokens/x/rotate",
             ]
             #expect(routes.count > 20)
-            #expect(ignoring == Set(credentials + reads + work + ["POST /receive"]))
+            #expect(ignoring == Set(credentials + reads + work + ["POST /receive", "POST /txn/batch"]))
         }
     }
 

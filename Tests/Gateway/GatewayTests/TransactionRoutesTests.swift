@@ -33,6 +33,37 @@ struct TransactionRoutesTests {
         (0..<count).map(entry).joined(separator: ",")
     }
 
+    @Test func `each transaction of a batch has its own outcome, which a lone retry finds`() async throws {
+        try await withGateway { gateway, _ in
+            let sale = #"{"writes":[{"key":"stock","increment":-1,"min":-2}],"records":[{"topic":"t","value":1}]}"#
+            func batch(_ transactions: [String]) async throws -> HTTPExchange {
+                let entries = list(transactions.count) {
+                    #"{"idempotency_key":"k\#($0)","transaction":\#(transactions[$0])}"#
+                }
+                return try await gateway.call("POST /txn/batch", #"{"transactions":[\#(entries)]}"#)
+            }
+            for invalid in [
+                [sale, #"{"reads":["a"]}"#], [sale, #"{"writes":7}"#], [], Array(repeating: sale, count: 129),
+            ] {
+                #expect(try await batch(invalid).status == "422")
+            }
+            #expect(try await gateway.client.get("stock") == nil)
+            _ = try await batch([sale, sale, sale, #"{"records":[{"topic":"absent","value":1}]}"#])
+            var statuses: [String] = []
+            for key in 0..<3 {
+                statuses.append(try await gateway.call("POST /txn", sale, headers: ["Idempotency-Key: k\(key)"]).status)
+            }
+            #expect(statuses.sorted() == ["200", "200", "409"])
+            #expect(try await gateway.client.get("stock")?.value == Array("-2".utf8))
+            #expect(
+                words(
+                    "code", in: "results",
+                    of: try await batch(["{}", "{}", "{}", #"{"records":[{"topic":"absent","value":1}]}"#])) == [
+                        "topic_not_found"
+                    ])
+        }
+    }
+
     @Test func `update keeps the expiry unless it gets a ttl`() async throws {
         try await withGateway { gateway, _ in
             let client = gateway.client

@@ -18,7 +18,7 @@ EXEMPT = {"receive", "work", "consume", "extend"}
 ROUTES_WITHOUT_KEY = {
     "POST /login", "POST /logout", "POST /stream-tickets", "POST /internal/broadcast", "POST /kv/batch/read", "POST /key/batch/read",
     "PUT /users/{name}", "DELETE /users/{name}", "PUT /tokens/{name}", "DELETE /tokens/{name}", "POST /tokens/{name}/rotate",
-    "POST /receive", *(f"POST /queues/{{name}}/{action}" for action in ("receive", "ack", "nack", "extend", "release", "reject")),
+    "POST /txn/batch", "POST /receive", *(f"POST /queues/{{name}}/{action}" for action in ("receive", "ack", "nack", "extend", "release", "reject")),
 }
 ORDER = {"origin": {"lat": 41.9028, "lon": 12.4964}, "destination": {"lat": 41.8902, "lon": 12.4922}, "weight": 0.8}
 NEVER = "0 3 29 2 *"

@@ -196,6 +196,30 @@ def test_each_write_takes_effect_once_whatever_is_lost(client, proxy, other, nam
     assert [outcome.gives for outcome in finish(puts)] == [entry.version for entry in other.scan(name)]
 
 
+def sale(client, key, lowest):
+    write = {"increment": key, "by": -1, "min": lowest} if isinstance(client, callers.Node) else stormo.Increment(key, -1, min=lowest)
+    return call("transact", writes=[write])
+
+
+def test_transactions_share_requests_and_keep_their_own_outcomes(client, proxy, other, name):
+    outcomes = client.run([*(sale(client, name, -30) for _ in range(40)), sale(client, "k" * 600, 0)])
+    assert [outcome.raises for outcome in outcomes].count("Conflict") == 10 and outcomes[-1].raises
+    proxy.seen.clear()
+    outcomes = client.run(sale(client, name, -50) for _ in range(40))
+    refusals = [outcome.problem["failures"][0]["code"] for outcome in outcomes if outcome.raises]
+    assert (refusals, other.get(name).value) == (["below_minimum"] * 20, -50)
+    assert len(proxy.seen) < 30 and any(seen.target == "/txn/batch" for seen in proxy.seen)
+
+
+def test_each_shared_transaction_takes_effect_once_whatever_is_lost(client, proxy, other, name):
+    dice = random.Random(7)
+    faults = [lose_response, lambda _: None, lambda _: refusal(503, "overloaded"), lambda seen: seen.forward() and (502, {}, b"")]
+    proxy.rule = lambda seen: dice.choice(faults if seen.target == "/txn/batch" else [Seen.forward])(seen)
+    for _ in range(6):
+        assert not any(outcome.raises for outcome in client.run(sale(client, name, -1000) for _ in range(10)))
+    assert other.get(name).value == -60
+
+
 def test_a_retry_does_not_overwrite_a_later_write(client, proxy, other, name):
     def overwrite_and_lose(seen):
         response = seen.forward()

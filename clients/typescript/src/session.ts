@@ -104,7 +104,7 @@ function baseUrl(address: string): string {
   return new URL(address).href.replace(/\/+$/, "");
 }
 
-function generateKey(prefix = ""): string {
+export function generateKey(prefix = ""): string {
   return prefix + crypto.getRandomValues(new Uint32Array(4)).join("-");
 }
 

@@ -1,4 +1,4 @@
-// The cheap first attempt of gets, puts, deletes and publishes, which concurrent calls share
+// The cheap first attempt of gets, puts, deletes, publishes and transactions, which concurrent calls share
 // (docs/internals/clients.md).
 // A request that fails as a whole is repeated as a whole, so that a slow gateway gets no more work than a fast one. A call that is
 // refused, or whose outcome no gateway remembers, continues alone. Only a failed condition is final at once.
@@ -8,7 +8,7 @@ import { BATCH_CHARACTERS_MAX, Batcher, type Call, type Outcome, type QueuedCall
 import { errorOf, StormoError } from "./errors.ts";
 import type { Gateway } from "./gateway.ts";
 import type { Document } from "./json.ts";
-import { ATTEMPT_MAX, type AttemptOptions, isProblem, type Request, type Session } from "./session.ts";
+import { ATTEMPT_MAX, type AttemptOptions, generateKey, isProblem, type Request, type Session } from "./session.ts";
 import { backoff, now } from "./time.ts";
 import { Disconnection } from "./transport.ts";
 import { FAILED_CONDITIONS, isNamedId, isWriteId, refusesParameter } from "./write-ids.ts";
@@ -32,7 +32,7 @@ const PRECONDITION_FAILED = { type: "urn:stormo:problem:precondition_failed", ti
 interface Route {
   path: string;
   /** The name of the request's list. */
-  member: "keys" | "writes" | "records";
+  member: "keys" | "writes" | "records" | "transactions";
   hasWriteId: boolean;
   isNamed?: boolean;
 }
@@ -45,6 +45,7 @@ interface Naming {
 
 const READS: Route = { path: "/kv/batch/read", member: "keys", hasWriteId: false };
 const CONDITIONAL_WRITES: Route = { path: "/kv/batch/write", member: "writes", hasWriteId: true, isNamed: true };
+const TRANSACTIONS: Route = { path: "/txn/batch", member: "transactions", hasWriteId: false };
 
 function bodyOf({ member }: Route, calls: Call[]): string {
   return `{"${member}":[${calls.map((call) => call.entry).join(",")}]}`;
@@ -83,6 +84,26 @@ export async function appendRecord(session: Session, key: string | undefined, en
   const route: Route = { path: alone.path, member: "records", hasWriteId: alone.idempotencyKey === undefined };
   const document = await perform(session, route, entry, key, alone);
   return document.offsets?.[0] ?? document;
+}
+
+/** Shares the first attempt of a transaction that has effects, no reads and no key of its caller. */
+export async function commitTransaction(session: Session, alone: Request & { body: string }): Promise<Document> {
+  const [key, began] = [generateKey(), now()];
+  const seconds = session.timeLeft(began);
+  const entry = `{"idempotency_key":"${key}","transaction":${alone.body}${alone.headers ? ',"respond_async":true' : ""}}`;
+  const call = { entry, key: undefined, deadline: began + seconds, timeout: session.timeout };
+  const exponent = Math.floor(Math.log2(seconds));
+  const batcher = session.batcher(TRANSACTIONS.path, exponent, (root) => makeBatcher(root, TRANSACTIONS, 2 ** exponent));
+  try {
+    const shared = batcher.enter(call);
+    const outcome = shared && await shared;
+    if (outcome && !(outcome instanceof Unsettled)) return outcome;
+    if (outcome?.problem.code === "transaction_refused") throw errorOfCall(alone, 409, outcome.problem);
+    return (await session.send(outcome?.mayHaveApplied ? { ...alone, idempotencyKey: key } : alone, outcome, call.deadline))
+      .document;
+  } finally {
+    batcher.leave();
+  }
 }
 
 /** Posts a call that can have a write id, but shares its request with no other. */
@@ -130,14 +151,18 @@ export async function attemptNamed(
 }
 
 /** Throws the error that the request would get if it were sent alone with an idempotency key. */
-function throwFailedCondition({ method, path }: Request, { mayHaveApplied, problem }: Unsettled): void {
+function throwFailedCondition(request: Request, { mayHaveApplied, problem }: Unsettled): void {
   if (mayHaveApplied || !FAILED_CONDITIONS.includes(problem.code)) return;
   const { key: _, ...entry } = problem;
-  const error = problem.code === "precondition_failed"
-    ? errorOf(412, { ...PRECONDITION_FAILED, ...entry })
-    : errorOf(409, problem);
+  throw problem.code === "precondition_failed"
+    ? errorOfCall(request, 412, { ...PRECONDITION_FAILED, ...entry })
+    : errorOfCall(request, 409, problem);
+}
+
+function errorOfCall({ method, path }: Request, status: number, problem: Document): StormoError {
+  const error = errorOf(status, problem);
   // An error's stack keeps the message that it was created with.
-  throw new (error.constructor as typeof StormoError)(`${method} ${path}: ${error.message}`, error.problem);
+  return new (error.constructor as typeof StormoError)(`${method} ${path}: ${error.message}`, error.problem);
 }
 
 async function sendAlone(session: Session, request: Request, isRetryId = isWriteId): Promise<Document> {
@@ -201,7 +226,9 @@ async function attempt(
   options?: AttemptOptions & { canRecall: boolean },
 ): Promise<Outcome> {
   const target = writeId ? `${path}?first=${writeId}` : path;
-  const outcome = await session.attempt(gateway, target, body, deadline, hasPriority, options);
+  // A balancer that repeated a transaction would hide the lost attempt.
+  const terms = path === TRANSACTIONS.path ? { headers: { "Idempotency-Scope": "retries" } } : options;
+  const outcome = await session.attempt(gateway, target, body, deadline, hasPriority, terms);
   if (!(outcome instanceof Unsettled) || !writeId) return outcome;
   if (refusesParameter(outcome.problem, "first")) session.writeIds.forgetTime();
   if (!outcome.mayHaveApplied) {
@@ -271,8 +298,10 @@ function isOutage({ outage, problem }: Unsettled): boolean {
 /** Returns the calls that are to share a further request, and gives the others their outcomes. */
 function settleFinal(route: Route, calls: QueuedCall[], outcomes: Outcome[], promptRepeats: number): Map<QueuedCall, Unsettled> {
   const failed = new Map<QueuedCall, Unsettled>();
+  // A refused transaction may need another idempotency key.
+  const canRepeat = calls.length > 1 && route !== TRANSACTIONS;
   outcomes.forEach((outcome, index) => {
-    if (outcome instanceof Unsettled && calls.length > 1 && (route === READS || !outcome.mayHaveApplied)) {
+    if (outcome instanceof Unsettled && canRepeat && (route === READS || !outcome.mayHaveApplied)) {
       const mayPass = outcome.problem.status >= 500 && (route === READS || promptRepeats < PROMPT_REPEATS_MAX);
       if (mayPass || isOutage(outcome)) return failed.set(calls[index], outcome);
     }
@@ -347,7 +376,7 @@ function split(route: Route, calls: Call[], whole: Outcome, writeId?: string): O
     if (typeof element !== "object" || element === null) {
       failure = whole instanceof Unsettled ? whole : new Unsettled({ mayHaveApplied: true });
       if (failure.problem.offsets) failure = new Unsettled({ ...failure, problem: { ...failure.problem, offsets: [element] } });
-    } else if (hasRecords || element.status === 200 || element.status === 204 || element.code === "key_not_found") {
+    } else if (hasRecords || (element.status >= 200 && element.status < 300) || element.code === "key_not_found") {
       return element;
     } else {
       const isRefused = element.status === 503 || (element.status >= 400 && element.status < 500);

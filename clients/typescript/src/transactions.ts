@@ -1,13 +1,14 @@
 import { checkEach } from "./checks.ts";
 import { Conflict } from "./errors.ts";
 import { Delivery } from "./jobs.ts";
-import type { Document } from "./json.ts";
+import { type Document, stringify } from "./json.ts";
 import { type Delete, type Entry, entryOf, type Put, writeDocument } from "./keys.ts";
 import type { Lock } from "./locks.ts";
 import * as rules from "./options.ts";
 import type { Message } from "./queues.ts";
 import { timedDocument, type Timing } from "./schedules.ts";
 import { CONFLICTS_SHARE, type Connected, type Keyed, type Timed } from "./session.ts";
+import { commitTransaction } from "./sharing.ts";
 import { backoff, now } from "./time.ts";
 import type { NewRecord } from "./topics.ts";
 import { listOf, valueMember } from "./values.ts";
@@ -96,18 +97,22 @@ export function transact(
     checkEach("writes", writes, rules.ofWrite);
     checkEach("records", records, () => rules.transactionRecord);
     checkEach("cancels", cancels, () => rules.cancel);
+    const readKeys = listOf(reads);
     const body = {
       checks: [...checks, ...writes.flatMap(conditionsOf)].map(checkDocument),
-      reads: listOf(reads),
+      reads: readKeys.length > 0 ? readKeys : undefined,
       writes: writes.map(anyWriteDocument),
       records: records.map((record) => ({ ...timedDocument(record), topic: record.topic, version_of: record.versionOf })),
       acks: acks.map(({ queue, receipt }) => ({ queue, receipt })),
-      // Gateways of version 0.3.0 refuse even an empty list.
-      cancels: cancels.length > 0 ? cancels.map(({ topic, id }) => ({ topic, id })) : undefined,
+      cancels: cancels.map(({ topic, id }) => ({ topic, id })),
     };
     const safety = writes.length + records.length + acks.length + cancels.length > 0 ? "keyed" : "read";
     const headers = safety === "keyed" && waitForRecords === false ? { Prefer: "respond-async" } : undefined;
-    const document = await this.session.limited({ timeout }).call("POST", "/txn", safety, { body, headers, idempotencyKey });
+    const session = this.session.limited({ timeout });
+    const canShare = safety === "keyed" && !body.reads && idempotencyKey === undefined && !session.traceparent;
+    const document = canShare && session.sendsOnce
+      ? await commitTransaction(session, { method: "POST", path: "/txn", safety, body: stringify(body), headers })
+      : await session.call("POST", "/txn", safety, { body, headers, idempotencyKey });
     return {
       reads: document.reads.map((read: Document) => read.absent ? null : entryOf(read)),
       writes: body.writes.map(({ key }, index) => ({ key, version: null, value: null, ...document.writes[index] })),

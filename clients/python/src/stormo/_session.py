@@ -520,11 +520,15 @@ def _patience(timeout: float, left: float) -> float:
     return max(PAUSE_MIN, min(ATTEMPT_MAX, timeout / 2, left))
 
 
+def generate_key(prefix: str = "") -> str:
+    return prefix + os.urandom(16).hex()
+
+
 def _idempotency_headers(key: IdempotencyKey, prefix: str) -> dict[str, str]:
     """Any Idempotency-Scope tells a balancer not to repeat the request, which would hide a lost attempt from the client."""
     if key is None:
         # A generated key is never used after a response, so the gateway may store that response later.
-        return {"Idempotency-Key": prefix + os.urandom(16).hex(), "Idempotency-Scope": "retries"}
+        return {"Idempotency-Key": generate_key(prefix), "Idempotency-Scope": "retries"}
     if key is False:
         return {"Idempotency-Scope": "caller"}
     if not isinstance(key, str):

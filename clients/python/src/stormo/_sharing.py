@@ -1,4 +1,4 @@
-"""The cheap first attempt of gets, puts, deletes and publishes, which concurrent calls share.
+"""The cheap first attempt of gets, puts, deletes, publishes and transactions, which concurrent calls share.
 
 See docs/internals/clients.md.
 
@@ -28,6 +28,7 @@ from ._session import (
     Safety,
     Session,
     Unsettled,
+    generate_key,
     is_problem,
     pause,
 )
@@ -68,6 +69,7 @@ _READS = Route("/kv/batch/read", b"keys", has_write_id=False)
 _WRITES = Route("/kv/batch/write", b"writes", has_write_id=True)
 _WRITES_WITHOUT_ID = _WRITES._replace(has_write_id=False)
 _CONDITIONAL_WRITES = _WRITES._replace(is_named=True)
+_TRANSACTIONS = Route("/txn/batch", b"transactions", has_write_id=False)
 
 
 def read_key(session: Session, entry: bytes, alone: Callable[[], Request]) -> Plan[Document]:
@@ -107,6 +109,25 @@ def append_record(
         return Request("POST", route.path, Safety.KEYED, route.body([entry]), idempotency_key=given)
 
     return _perform(session, route, traced, key, alone) if given is None or given is False else _send_alone(session, alone())
+
+
+def commit_transaction(session: Session, request: Request, body: bytes) -> Plan[Document]:
+    """Shares the first attempt of a transaction that has effects, no reads and no key of its caller."""
+    key, now = generate_key(), session.runtime.now()
+    seconds, option = session.time_left(now), b',"respond_async":true' if request.headers else b""
+    call = Call(b'{"idempotency_key":"%b","transaction":%b%b}' % (key.encode(), body, option), None, now + seconds, session.timeout)
+    batcher = session.batcher((_TRANSACTIONS, math.frexp(seconds)[1]), _make_batcher)
+    try:
+        outcome: Outcome | None = (yield Await(call.promise)) if len(body) <= BATCH_BYTES_MAX and batcher.enter(call) else None
+        if isinstance(outcome, dict):
+            return outcome
+        if outcome and outcome.problem.get("code") == "transaction_refused":
+            raise _error_of(request, 409, outcome.problem)
+        if outcome and outcome.may_have_applied:
+            request = replace(request, idempotency_key=key)
+        return (yield from session.send(request, outcome, call.deadline)).document
+    finally:
+        batcher.leave(call)
 
 
 def write_alone(session: Session, path: str, body: bytes, given: IdempotencyKey, is_renewal: bool = False) -> Plan[Document]:
@@ -156,9 +177,13 @@ def _raise_failed_condition(request: Request, outcome: Unsettled) -> None:
         return
     if is_entry := problem["code"] == "precondition_failed":
         problem = _PRECONDITION_FAILED | {name: member for name, member in problem.items() if name != "key"}
-    error = error_of(412 if is_entry else 409, problem)
+    raise _error_of(request, 412 if is_entry else 409, problem)
+
+
+def _error_of(request: Request, status: int, problem: Document) -> StormoError:
+    error = error_of(status, problem)
     error.args = (f"{request.method} {request.path}: {error}",)
-    raise error
+    return error
 
 
 def _send_alone(session: Session, request: Request, is_retry_id: Callable[[object], bool] = is_write_id) -> Plan[Document]:
@@ -214,7 +239,9 @@ def _attempt(
 ) -> Plan[Outcome]:
     """Makes the first attempt at a write, and asks the same gateway for its response if that is lost."""
     target = f"{path}?first={write_id}" if write_id else path
-    outcome = yield from session.attempt(gateway, target, body, deadline - session.runtime.now(), has_priority, None, may_be_declined)
+    # A balancer that repeated a transaction would hide the lost attempt.
+    headers = {"Idempotency-Scope": "retries"} if path == _TRANSACTIONS.path else None
+    outcome = yield from session.attempt(gateway, target, body, deadline - session.runtime.now(), has_priority, headers, may_be_declined)
     if not isinstance(outcome, Unsettled) or not write_id:
         return outcome
     if refuses_parameter(outcome.problem, "first"):
@@ -285,9 +312,10 @@ def _is_outage(failure: Unsettled) -> bool:
 
 def _settle_final(route: Route, calls: list[Call], outcomes: list[Outcome], prompt_repeats: int) -> dict[Call, Unsettled]:
     """Returns the calls that are to share a further request, and gives the others their outcomes."""
-    failed = {}
+    # A refused transaction may need another idempotency key.
+    failed, can_repeat = {}, len(calls) > 1 and route is not _TRANSACTIONS
     for call, outcome in zip(calls, outcomes, strict=True):
-        if isinstance(outcome, Unsettled) and len(calls) > 1 and (route is _READS or not outcome.may_have_applied):
+        if isinstance(outcome, Unsettled) and can_repeat and (route is _READS or not outcome.may_have_applied):
             may_pass = outcome.problem.get("status", 0) >= 500 and (route is _READS or prompt_repeats < PROMPT_REPEATS_MAX)
             if may_pass or _is_outage(outcome):
                 failed[call] = outcome
@@ -358,7 +386,7 @@ def _split(route: Route, calls: list[Call], whole: Outcome, write_id: str | None
             failure = whole if isinstance(whole, Unsettled) else Unsettled(may_have_applied=True)
             if "offsets" in failure.problem:
                 failure = replace(failure, problem={**failure.problem, "offsets": [element]})
-        elif has_records or (status := element.get("status")) in (200, 204) or element.get("code") == "key_not_found":
+        elif has_records or (status := element.get("status")) in (200, 202, 204) or element.get("code") == "key_not_found":
             continue
         else:
             is_refused = status == 503 or status in range(400, 500)

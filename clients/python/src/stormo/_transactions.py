@@ -6,7 +6,7 @@ from dataclasses import KW_ONLY, dataclass
 from datetime import datetime
 from typing import Any, TypeAlias
 
-from ._documents import Document, present, value_member
+from ._documents import Document, encode, present, value_member
 from ._effects import Plan, Wait
 from ._errors import Conflict
 from ._jobs import acknowledged_by, withdraw_acks
@@ -15,6 +15,7 @@ from ._locks import Lock
 from ._queues import Message
 from ._schedules import timing_members
 from ._session import CONFLICTS_SHARE, IdempotencyKey, Request, Safety, Session, pause
+from ._sharing import commit_transaction
 from ._topics import Headers, NewRecord, record_document
 
 
@@ -143,19 +144,20 @@ def transact(
             raise TypeError(f"wait_for_records must be a bool, not {type(wait_for_records).__name__}")
         body = {
             "checks": [_check_document(check) for check in [*checks, *_conditions(writes)]],
-            "reads": _key_list(reads),
             "writes": [_write_document(write) for write in writes],
             "records": [_publish_document(record) for record in records],
             "acks": [{"queue": message.queue, "receipt": message.receipt} for message in acks],
+            "cancels": [_cancel_document(cancel) for cancel in cancels],
+            "reads": _key_list(reads),
         }
-        # Gateways of version 0.3.0 refuse even an empty list.
-        if cancellations := [_cancel_document(cancel) for cancel in cancels]:
-            body["cancels"] = cancellations
-        if writes or acks or cancellations or body["records"]:
-            headers = {} if wait_for_records else {"Prefer": "respond-async"}
-            request = Request("POST", "/txn", Safety.KEYED, body, headers=headers, idempotency_key=idempotency_key)
+        body = {name: entries for name, entries in body.items() if entries}
+        if body.keys() <= {"checks", "reads"}:
+            return (yield from session.call(Request("POST", "/txn", Safety.READ, body)))
+        text, headers = encode(body), {} if wait_for_records else {"Prefer": "respond-async"}
+        request = Request("POST", "/txn", Safety.KEYED, text, headers=headers, idempotency_key=idempotency_key)
+        if "reads" in body or idempotency_key is not None or session.traceparent:
             return (yield from session.call(request))
-        return (yield from session.call(Request("POST", "/txn", Safety.READ, body)))
+        return (yield from commit_transaction(session, request, text))
 
     document = yield from acknowledged_by(commit(), acks)
     results = zip(writes, document["writes"], strict=True)
