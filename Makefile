@@ -314,7 +314,6 @@ sim: stormo-sim-with-mutants
 	$(SIMULATOR) run --seeds $(SEEDS) $(ARGS)
 	$(SIMULATOR) run --logs --seeds $(SEEDS) $(ARGS)
 	$(SIMULATOR) run --transactions --seeds $(SEEDS) $(ARGS)
-	$(SIMULATOR) run --votes --seeds $(SEEDS) $(ARGS)
 	$(SIMULATOR) run --backups --seeds $(SEEDS) $(ARGS)
 	$(SIMULATOR) run --timers --seeds $(SEEDS) $(ARGS)
 	$(SIMULATOR) run --clocks --seeds $(SEEDS) $(ARGS)

@@ -217,9 +217,10 @@ FRAMES = [
     ("transacted", "transacted", {
         "failures": [{"reason": 6, "index": 1}], "reads": [{"cell": VALUE_CELL}, {"cell": None}],
         "writes": [{"version": LATER, "expiry_ms": 0, "number": 4}], "is_pending": True, "is_replayed": False}, {"flags": 1, "request_id": 10}),
-    ("hold", "hold", {"key": "61", "intent": INTENT}, {"request_id": 10}),
-    ("held", "held", {"accepted": {"ballot": LATER, "cell": HELD_CELL}, "stamp_ms": 8}, {"flags": 1, "request_id": 10}),
-    ("release of a held key", "release", {"key": "61", "attempt": LATER, "planned": CAS_CELL}, {"request_id": 10}),
+    ("state of a held key", "replicaState", {"accepted": {"ballot": LATER, "cell": HELD_CELL}, "promised": LATER}, {"flags": 1, "request_id": 10}),
+    ("waitsRequest", "waitsRequest", {}, {"request_id": 10}),
+    ("waits", "waits", {"votes": [{"age_ms": 7, "is_committed": False, "keys": ["61"], "partitions": [PARTITION], "missing": [3]}],
+                        "migration_obstacle": ""}, {"flags": 1, "request_id": 10}),
     ("publishTagged", "publishTagged", {"partition": PARTITION, "from": 9, "batch": SENT_BATCH}, {"request_id": 10}),
     ("voteRequest", "voteRequest", {"plan": VOTE_PLAN, "since_ms": 7, "turn_ms": 50}, {"request_id": 10}),
     ("voteAnswer", "voteAnswer", {"outcome": 3, "stale": [1]}, {"flags": 1, "request_id": 10}),

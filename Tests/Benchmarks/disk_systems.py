@@ -11,6 +11,7 @@ import inspect
 import logging
 import os
 import pathlib
+import random
 import shutil
 import subprocess
 import time
@@ -31,6 +32,12 @@ FAILURES = (OSError, stormo.StormoError, aiohttp.ClientError, asyncpg.PostgresEr
 PARENT, SESSION, USER_TICKS, SYSTEM_TICKS = 1, 3, 11, 12
 # Not the default, which takes a shorter path in some releases.
 LOCK_SECONDS = 10
+ACCOUNTS = 10
+
+
+def accounts(number: int) -> list[str]:
+    """Returns the two keys of a transfer in a fixed order, without which PostgreSQL would deadlock."""
+    return [f"account{index}" for index in sorted(random.Random(number).sample(range(ACCOUNTS), 2))]
 
 
 class DelayedSystem(System):
@@ -153,6 +160,10 @@ class Stormo(DelayedSystem, StormoDriver):
             records=[stormo.Publish("records", number, key="kettle")],
         )
 
+    async def transfer(self, number: int) -> None:
+        payer, payee = accounts(number)
+        await self.client.transact(writes=[stormo.Increment(payer, -1), stormo.Increment(payee, 1)])
+
     async def buy_anywhere(self, number: int) -> None:
         await self.buy(number, number % len(self.clients))
 
@@ -179,6 +190,7 @@ class Postgres(DelayedSystem):
         self.stack.callback(pool.terminate)
         self.run = pool.execute
         await self.run("create table kv (k text primary key, v bigint); create table records (id serial primary key, v int)")
+        await self.run(f"insert into kv select 'account' || n, 0 from generate_series(0, {ACCOUNTS - 1}) n")
         await self.run("insert into kv values ('stock', 1e9)")
 
     async def overwrite(self, number: int) -> None:
@@ -201,6 +213,10 @@ class Postgres(DelayedSystem):
 
     async def buy(self, number: int) -> None:
         await self.order(number, "update kv set v = v - 1 where k = 'stock' and v > 0")
+
+    async def transfer(self, number: int) -> None:
+        payer, payee = accounts(number)
+        await self.run(f"update kv set v = v - 1 where k = '{payer}'; update kv set v = v + 1 where k = '{payee}'")
 
     delay, buy_anywhere = append, buy
 

@@ -84,6 +84,7 @@ ROWS = {
     "hot_counter": Row("increments of one key", "increment", is_rate=True, has_one_key=True),
     "hot_shop": Row("the shop with one item", "buy", is_rate=True),
     "hot_shop_3": Row("the shop with one item, through three gateways", "buy_anywhere", is_rate=True, gateways=3),
+    "hot_transfers": Row("transfers among ten keys", "transfer", is_rate=True),
     "hot_lock": Row("one lock", "lock", is_rate=True, has_one_key=True, shows_fairness=True),
     "hot_lock_3": Row("one lock, through three gateways", "lock_anywhere", is_rate=True, gateways=3, shows_fairness=True),
 }

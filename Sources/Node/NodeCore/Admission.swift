@@ -29,8 +29,8 @@ extension NodeContext {
         }
         // A write that its caller has given up must not replace what was written since: a node that hung finds such ones when it wakes.
         let isOfClient = peer == .none && message.type.replacesState
-        // The log may have deleted the first copy of a transaction's batch that comes late.
-        let isTagged = message.type == .publishTagged && !TransactionMutation.latePublishTaken.isOn
+        // No horizon covers the batch of an earlier release's plan, and the log may have deleted its first copy.
+        let isTagged = message.type == .publishTagged
         let maxMs = isOfClient || isTagged ? limits.clientWriteAgeMaxMs : limits.operationAgeMaxMs
         return ageRefusal(of: header, maxMs: maxMs)
     }

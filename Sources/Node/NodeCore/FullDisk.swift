@@ -13,8 +13,6 @@ extension NodeStore {
     func acceptsWhenFull(_ key: Key, from old: RegisterState, to new: RegisterState) -> Bool {
         guard acceptsDeletions, !Mutation.fullDiskRefusesDeletions.isOn else { return false }
         if SystemKeys(key)?.onFullDisk == .always { return true }
-        // Aborting a transaction, or freeing its slot.
-        if TransactionSlot.isOne(key), TransactionSlot.planner(in: new) == nil { return true }
         // A promise or a write-back for a value that is here already adds nothing to it.
         guard let cell = new.accepted?.cell else { return false }
         return cell.content == .tombstone || cell.version == old.accepted?.cell.version
@@ -66,7 +64,7 @@ extension NodeContext {
         return ErrorMessage(code: .readOnly, detail: "too few replicas take writes; disk full or failed: \(names)")
     }
 
-    /// Why a transaction is refused before it holds any key; nil when it may run.
+    /// Why a transaction is refused before its first attempt; nil when it may run.
     func fullDiskRefusal(of request: Transact) -> ErrorMessage? {
         guard request.hasEffects, !space.isAmple || store.readOnlyReason != nil else { return nil }
         if request.storesNoData, request.acks.isEmpty ? store.acceptsDeletions : store.acceptsCoordination {

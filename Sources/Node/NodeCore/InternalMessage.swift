@@ -11,10 +11,8 @@ enum InternalMessage {
     case ask(RequestID, Message)
     /// The coordinator asks another part of this node, which responds on `ChannelID.own`.
     case request(RequestID, Message)
-    /// An operation that waits for a transaction may try again.
+    /// A suspended operation may try again.
     case wake(OperationID)
-    /// The replica has stored a transaction's slot.
-    indirect case slotStored(Key, plannedBy: Ballot?)
     /// A vote no longer holds up the requests that waited for it.
     case keysUnlocked
     /// The replica needs an attempt settled.

@@ -72,6 +72,8 @@ package enum NodeFact: UInt8, Sendable, Hashable, CaseIterable {
     case timeSteps = 15
     /// See `StoredProtocolVersion`.
     case protocolVersion = 16
+    /// The byte 1, once `SlotMigration` has ended.
+    case slotsFinished = 17
 }
 
 /// What a replica remembers of its log of a partition beside the batches.

@@ -5,7 +5,7 @@ package enum LinkMutation: String, BreakableRule {
     // Elections.
     case strandedPrimaryStays, cutsUnreported, takesOverWithoutReach, handsOverAcrossCut
     // Requests.
-    case lostRegisterHidesTopic, coordinatorWaitsAcrossCut, holdsAtStrandedReplica, proposesWithoutQuorum
+    case lostRegisterHidesTopic, coordinatorWaitsAcrossCut, proposesWithoutQuorum
     case timerWaitsAcrossCut, timerPassedDespitePeer
     // The balancer.
     case levelsOntoDeadNode, levelsAcrossCut

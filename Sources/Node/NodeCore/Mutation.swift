@@ -205,8 +205,6 @@ package enum Mutation: String, BreakableRule {
     case retentionAboveWatermark
     /// The default retention deletes what a queue or a group needs, or does so when it cannot list them.
     case retentionIgnoresReaders, failedCensusCounts
-    /// The watch of a single key takes a cell that a transaction holds as it is.
-    case keyWatchSeesIntent
     /// A follower deletes records by itself.
     case followerTrims
     /// A log that could not be read once is given up as damaged.
@@ -243,8 +241,8 @@ package enum Mutation: String, BreakableRule {
     case trailingLeavesOneZone
     /// A node does not trail although it is far from the others, or trails although they are as far from each other.
     case distanceUnnoticed, distantWithoutComparing
-    /// A distant node returns as soon as its link is quick for a moment, or still takes the holds of its keys.
-    case distantNodeReturnsAtOnce, holdsAtDistantReplica
+    /// A distant node returns as soon as its link is quick for a moment.
+    case distantNodeReturnsAtOnce
     /// A distant client gets no turn at a busy key, or one that outlasts its retry by far.
     case distantClientStarves, distantTurnNeverEnds
 
@@ -271,8 +269,6 @@ package enum Mutation: String, BreakableRule {
     case backupReadsAnyLog
     /// A restarted follower takes its log for complete at a new primary's high watermark.
     case watermarkConfirmsLog
-    /// A backup ignores the plans of committed transactions.
-    case backupSkipsSlots
     /// A backup appends a plan's batch although the log has it.
     case backupRepeatsBatches
 

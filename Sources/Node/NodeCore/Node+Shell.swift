@@ -51,7 +51,7 @@ extension Node {
     package mutating func client(of request: RequestID) -> (channel: ChannelID, request: RequestID)? {
         switch coordinator.operations.find(request)?.requester {
         case .client(let channel, let asked): (channel, asked)
-        case .transaction(let step): transactions.holds.client(of: step)
+        case .transaction(let step): transactions.client(of: step)
         default: nil
         }
     }
@@ -77,10 +77,20 @@ extension Node {
     /// Whether a key's turn is taken although no operation runs, which would block the key for good.
     package var hasOrphanedTurn: Bool { coordinator.operations.count == 0 && !coordinator.queues.isEmpty }
 
+    private var overdueGauges: [NodeStatistics.Item] {
+        let sinceMs =
+            replica.voter.table.overdue(context).map(\.sinceMs)
+            + [transactions.migration.obstacle?.sinceMs].compactMap(\.self)
+        return [
+            Statistic.transactionsOverdue.item(sinceMs.count),
+            Statistic.transactionOverdueMs.item(context.nowMs - (sinceMs.min() ?? context.nowMs)),
+        ]
+    }
+
     /// What stands where at the moment, by name.
     package var gauges: [NodeStatistics.Item] {
         coordinator.gauges + partitions.gauges(context) + context.gauges + replica.gauges(context) + watches.gauges
-            + disk.gauges(context) + distances.gauges(context) + transactions.gauges(context) + pins.gauges
+            + disk.gauges(context) + distances.gauges(context) + transactions.gauges + overdueGauges + pins.gauges
             + context.spaceGauges
             + repair.gauges(context) + scrubber.statistics + timers.statistics(context)
     }

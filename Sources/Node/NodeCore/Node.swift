@@ -17,7 +17,7 @@ package struct Node {
     private var rings: RingManager
     var repair: AntiEntropy
     var scrubber: Scrubber
-    var transactions: TransactionProtocols
+    var transactions: VoteCoordinator
     var timers: TimerMover
     var watches: WatchHub
     private var rollback: RollbackDetector
@@ -40,7 +40,7 @@ package struct Node {
             randomSeed: randomSeed)
         coordinator = RegisterCoordinator(limits: limits)
         topics = TopicAdmin(limits: limits.topics)
-        transactions = TransactionProtocols(limits: limits.transactions)
+        transactions = VoteCoordinator(limits: limits.transactions)
         timers = TimerMover(limits: limits.timers)
         watches = WatchHub(limits: limits.watches)
         disk = DiskMonitor(limits: limits.disk)
@@ -124,7 +124,7 @@ package struct Node {
         context.ceiling.durable(upTo: sequence)
         rollback.durable(upTo: sequence, &context)
         coordinator.resumeHeld(&context)
-        transactions.startWaiting(&context)
+        transactions.resumeAttempts(&context)
         replica.sendLazyResponses(&context)
         if partitions.hasPacedPublishes { partitions.resumePublishes(&context) }
     }
@@ -137,7 +137,8 @@ package struct Node {
                 context.ring != nil && context.ring?.next == nil && coordinator.operations.count == 0
                 && context.time.standing.isKnown && disk.isIdle && replica.isIdle && repair.isIdle
                 && rollback.isIdle(context) && context.space.isIdle && !topics.hasWaitingMoves
-                && !scrubber.isRunning && transactions.isIdle && context.links.isIdle && !pins.isPausing
+                && !scrubber.isRunning && transactions.isIdle && context.areSlotsFinished && context.links.isIdle
+                && !pins.isPausing
             let dueMs = min(context.nowMs + context.limits.idleTickMs, partitions.nextTickMs, watches.nextTickMs)
             nextTickMs = isIdle ? min(dueMs, timers.nextTickMs, context.nextCeilingUpkeepMs) : 0
         // Idle nodes greet each other, and measure their distances.
@@ -266,9 +267,8 @@ package struct Node {
             let header = FrameHeader(type: message.type, requestID: request, time: .zero, epoch: context.epoch)
             serve(message, header, from: context.identity.id, on: .own)
         case .wake(let id): coordinator.wake(id, &context)
-        case .slotStored(let key, let attempt): transactions.holds.record(slot: key, plannedBy: attempt, context)
         case .keysUnlocked: resumeUnlocked()
-        case .recoverVote(let plan, let role): transactions.votes.recover(plan, as: role, &context)
+        case .recoverVote(let plan, let role): transactions.recover(plan, as: role, &context)
         case .voteCopied(let plan, let transfer, let bits):
             replica.finishCopy(of: plan, transfer, published: bits, &context)
         case .timerStored(let key, let part): timers.record(stored: key, in: part, context)
@@ -298,6 +298,7 @@ package struct Node {
 
     /// The requests that a verdict releases run before the next frame of a batch can lock their keys again.
     private mutating func serveVoter(_ message: Message, _ step: ParkedStep) {
+        if case .voteRequest(let request) = message { coordinator.dropPaths(changedBy: request.plan) }
         replica.answerAboutVotes(message, step, &context)
         resumeUnlocked()
     }
@@ -317,12 +318,7 @@ package struct Node {
     private mutating func deliver(_ result: OperationResult, to requester: Requester, stampMs: UInt64) {
         switch requester {
         case .client, .nobody: break
-        case .peer(let channel, let request):
-            if let response = result.response ?? result.error.map(Message.error) {
-                context.reply(channel, request, response)
-            }
         case .transaction(let step): transactions.handle(step, result, stampMs: stampMs, &context)
-        case .intent(let step): coordinator.handle(step, result, &context)
         case .timer(let lane, let step): timers.handle(step, of: lane, result, &context)
         case .scan(let id, let round, let item):
             coordinator.scanItemSettled(id, round, item, result, stampMs: stampMs, &context)
@@ -377,7 +373,6 @@ package struct Node {
             partitions.wake(.one(tagged.partition))
             partitions.publish(tagged, for: channel, request, &context)
         case .job(.census): context.tickSpace()
-        case .job(.slotSearch): transactions.holds.resumeSearch(&context)
         case .job(.timerSearch), .job(.timers): timers.advance(&context)
         case .job(.hints): repair.tickHints(&context)
         case .job(.requestedTrees): repair.resumeRequestedTrees(&context)
@@ -447,10 +442,10 @@ package struct Node {
                 body, waitsForRecords: !header.flags.contains(.bounded), for: channel, request, &context)
         case .voteRequest, .voteQuery, .voteUpdate, .horizonRequest, .votesRequest:
             serveVoter(message, .request(channel, peer: peer, header, message))
-        case .hold(let hold):
-            coordinator.start(.hold(hold.intent), key: hold.key, for: .peer(channel, request), &context)
-        case .release(let body):
-            coordinator.start(.release(body), key: body.key, for: .peer(channel, request), &context)
+        case .waitsRequest:
+            let waits = TransactionWaits(
+                votes: replica.overdueVotes(context), migrationObstacle: transactions.migration.obstacle?.detail ?? "")
+            context.reply(channel, request, .waits(waits))
         case .publishTagged(let tagged): partitions.publish(tagged, for: channel, request, &context)
         // The cluster
         case .clusterRequest:

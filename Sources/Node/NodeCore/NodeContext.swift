@@ -38,6 +38,8 @@ struct NodeContext {
     var ceiling: BallotCeiling
     var promises: UnstoredPromises
     var voteTurns = VoteTurns()
+    /// Whether the transactions of earlier releases are known to be finished.
+    var areSlotsFinished: Bool
     var syncs: SyncSchedule
     /// Holds back what must not leave before the disk has it.
     var gate = DurabilityGate()
@@ -71,6 +73,7 @@ struct NodeContext {
         clock = HybridClock(driftMaxMs: limits.clockDriftMaxMs)
         random = SplitMix64(seed: randomSeed)
         peers = Peers(own: identity.id)
+        areSlotsFinished = !limits.transactions.searchesUnasked || store.fact(.slotsFinished) == [1]
         parked = ParkedSteps(limits: limits.loads)
         ceiling = BallotCeiling(recovered: store.fact(.ballotCeiling))
         promises = UnstoredPromises(fact: store.fact(.unstoredPromises), ceiling: store.fact(.ballotCeiling))
@@ -199,13 +202,11 @@ struct NodeContext {
 
     mutating func post(_ message: InternalMessage) { inbox.append(message) }
 
-    /// Tells the parts that follow slots, timers and queues of a register that the replica has stored.
+    /// Tells the parts that follow timers and queues of a register that the replica has stored.
     @inline(__always)
     mutating func reportStored(_ key: Key, _ state: RegisterState) {
         guard key.isSystem else { return }
-        if TransactionSlot.isOne(key) {
-            post(.slotStored(key, plannedBy: TransactionSlot.planner(in: state)))
-        } else if key.bytes.starts(with: TimerKey.prefix), let cell = state.accepted?.cell, case .value = cell.content {
+        if key.bytes.starts(with: TimerKey.prefix), let cell = state.accepted?.cell, case .value = cell.content {
             post(.timerStored(key, TimerPart(of: key, cell, among: TimerDivision(self))))
         } else if let version = state.accepted?.cell.version {
             signals.record(version, of: key)

@@ -20,6 +20,8 @@ package struct ClusterAnswers: Sendable {
     package var split = VersionSplit()
     /// What runs on the nodes that answer.
     package var about: [NodeID: About] = [:]
+    /// What waits at the nodes that have a stuck transaction. An observer is not told, because it names keys.
+    package var waits: [NodeID: TransactionWaits] = [:]
     /// All topics, or why they are not known.
     package var topics: Result<[TopicInfo], ClientError> = .success([])
     /// What is known of the topics if `topics` has failed.
@@ -118,6 +120,10 @@ package struct ClusterAnswers: Sendable {
             queuePlaces = survivingTopics?.queues ?? []
         }
         self.about = await about.value
+        let stuck = heard.filter { statistic(.transactionOverdueMs, of: $0) >= Problem.stuckMsMin }
+        waits = await client.fromNodes(stuck) { client, node throws(ClientError) in
+            try await client.transactionWaits(at: node)
+        }
     }
 
     private mutating func readContents(_ client: StormoClient, includesGroups: Bool) async {

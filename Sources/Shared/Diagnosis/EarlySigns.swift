@@ -32,7 +32,7 @@ struct EarlySigns {
         let statistics = answers.statistics.compactMap { try? $0.statistics.get() }
         // Delayed records wait for the end of a restore, which may also be about to create their topic.
         let isRestoring = answers.unfinishedRestore != nil || !answers.topicsBeingRestored.isEmpty
-        return Problem.stuckTransactions(in: statistics) + Problem.deferredBatches(in: statistics)
+        return StuckTransactions(answers, labels).problems
             + (isRestoring ? [] : Problem.overdueTimers(in: statistics))
     }
 

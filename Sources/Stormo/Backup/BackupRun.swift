@@ -117,7 +117,7 @@ struct BackupRun: Sendable {
     ) async throws -> BackupManifest.Partition {
         let planned = source.plans.batches(for: PartitionID(topic: topic.id, index: index))
         var log = LogParts(firstOffset: stored.offsets.lowerBound, planned: planned, writer: writer, progress: progress)
-        let valid = try await validParts(known.parts.filter { $0.end <= planned.searchStart }, of: stored)
+        let valid = try await validParts(known.parts, of: stored, before: planned)
         try log.link(known.mayBeCompacted ? try await unchangedParts(valid, of: stored) : valid)
         while log.end < stored.offsets.upperBound {
             let batches = try await stored.batches(log.end)
@@ -133,14 +133,14 @@ struct BackupRun: Sendable {
         return try log.finish()
     }
 
-    /// The previous backup's files up to the last one at whose end the log is still the same.
-    private func validParts(_ known: [BackupManifest.LogPart], of stored: SourceLog) async throws -> [BackupManifest
-        .LogPart]
+    /// The previous backup's files up to the last one at whose end the log is still the same, and has no planned batch.
+    private func validParts(_ known: [BackupManifest.LogPart], of stored: SourceLog, before planned: PlannedBatches)
+        async throws -> [BackupManifest.LogPart]
     {
         var parts = known.filter { stored.offsets.contains($0.end - 1) }
         while let last = parts.last {
             if let batch = try await stored.batches(last.end - 1).first, batch.endOffset == last.end,
-                UInt64(batch.epoch) == last.lastEpoch, batch.checksum == last.lastChecksum
+                UInt64(batch.epoch) == last.lastEpoch, batch.checksum == last.lastChecksum, planned.follow(batch)
             {
                 break
             }

@@ -26,7 +26,7 @@ struct LogParts {
         partition = BackupManifest.Partition(firstOffset: firstOffset, highWatermark: firstOffset, parts: [])
     }
 
-    /// Begins the log with files of the previous backup, up to the first damaged one. They end by `planned.searchStart`.
+    /// Begins the log with files of the previous backup, up to the first damaged one. They have no planned batch.
     mutating func link(_ files: [BackupManifest.LogPart]) throws {
         for var file in files {
             guard let part = writer.keep(file.part, kind: "log") else { break }

@@ -7,10 +7,10 @@ import Wire
 /// Compare-and-sets beside transactions that never leave their key alone, on virtual time.
 @Suite struct HotKeyTests {
     /// Runs four transacting clients and one that compares, and counts their writes. The latter may learn from its refusals.
-    private func compete(seed: UInt64, comparing: Bool = true, learning: Bool, limits: CoreLimits = CoreLimits()) -> (
+    private func compete(seed: UInt64, comparing: Bool = true, learning: Bool) -> (
         committed: Int, applied: Int, refused: Int
     ) {
-        let (scene, key) = (TransactionCluster(seed: seed, limits: limits), Key("hot"))
+        let (scene, key) = (TransactionCluster(seed: seed), Key("hot"))
         let (node, increment) = (scene.replicas(of: key)[0], Message.transact(scene.increment([key])))
         var version = Ballot.zero
         func compare() -> Int {
@@ -40,11 +40,30 @@ import Wire
         #expect(counts.committed >= max(10, counts.applied), "\(counts)")
     }
 
-    @Test func `writes that never use their turn leave transactions most of the time`() {
-        // Any rival ends a streak, so the measure is the rate without streaks.
-        var limits = CoreLimits()
-        limits.transactions.streakKeysMax = 0
-        let undisturbed = compete(seed: 1, comparing: false, learning: false, limits: limits).committed
-        #expect(compete(seed: 1, learning: false).committed > undisturbed / 2)
+    /// Transactions run beside some changes, and outdate the promised path of others.
+    @Test(arguments: UInt64(1)...3) func `a compare-and-set beside transactions knows its outcome`(seed: UInt64) {
+        let (scene, key) = (TransactionCluster(seed: seed), Key("hot"))
+        let node = scene.replicas(of: key)[0]
+        var version = Ballot.zero
+        for round in 0..<30 {
+            let change = RegisterChange.put(value: Array("0".utf8), ttlMs: nil, condition: .version(version))
+            if round % 3 == 2 { for _ in 0..<3 { _ = scene.ask(.transact(scene.increment([key])), at: node) } }
+            let writer = scene.send(
+                .writeRequest(WriteRequest(key: key, consistency: .serial, change: change)), to: node)
+            while round % 3 == 0, scene.cluster.answer(of: writer) == nil {
+                _ = scene.ask(.transact(scene.increment([key])), at: node)
+            }
+            guard case .writeAnswer(let answer)? = scene.response(to: writer) else {
+                Issue.record("round \(round): \(String(describing: scene.response(to: writer)))")
+                return
+            }
+            version = answer.version ?? answer.current?.version ?? version
+        }
+    }
+
+    @Test func `writes that never use their turn leave transactions over a third of their rate`() {
+        // Each refusal commits the cell again, which costs the next attempt its votes.
+        let undisturbed = compete(seed: 1, comparing: false, learning: false).committed
+        #expect(compete(seed: 1, learning: false).committed > undisturbed / 3)
     }
 }

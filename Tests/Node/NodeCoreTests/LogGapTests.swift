@@ -1,7 +1,8 @@
 import NodeCore
-import Simulation
 import Testing
 import Wire
+
+@testable import Simulation
 
 /// Replicas join emptied batches at different times, so their batches no longer begin at the same offsets.
 @Suite struct LogGapTests {
@@ -66,9 +67,15 @@ import Wire
     }
 
     @Test func `retention within a follower's gap cuts none of its records`() throws {
+        // A follower joins batches only below the horizon, which the primary moves when it is about to join them itself.
+        let register = PartitionConfiguration.key(scene.partition)
+        scene.cluster.run(forMs: 30_000) {
+            let value = scene.cluster.stores[primary].registers[register]?.accepted?.cell.value(atMs: 0)
+            return value.flatMap { PartitionConfiguration($0) }?.horizonMs ?? 0 > 0
+        }
         stopCompaction(at: primary)
-        #expect(awaitStarts([0, 3], at: [follower]))
-        let bytes = UInt64(2 * batches(primary)[0].encodedCount)
+        #expect(awaitStarts([0, 3], at: [follower]) && batches(primary).count == 4)
+        let bytes = UInt64(batches(primary).suffix(2).reduce(0) { $0 + $1.encodedCount })
         let limited = TopicConfiguration(partitions: 1, replicationFactor: 3, retentionMs: 0, retentionBytes: bytes)
         _ = scene.ask(primary, .alterTopic(CreateTopic(name: "t", configuration: limited)))
         #expect(

@@ -21,17 +21,17 @@ import Wire
     }
 
     @Test(arguments: [
-        TransactionDrill.Kind.sickPartitions, .deferredBatches, .lateDeferrals, .replacedPrimaries, .twoFullDisks,
-        .cancellations, .outcomeBudgets,
+        TransactionDrill.Kind.sickPartitions, .replacedPrimaries, .twoFullDisks,
+        .cancellations, .outcomeBudgets, .earlierPlans,
     ])
     func `the simulator's drill passes`(kind: TransactionDrill.Kind) throws {
         let seed = try #require(TransactionDrill.Kind.allCases.firstIndex(of: kind))
         #expect(try #require(TransactionDrill(seed: UInt64(seed))).run() == nil)
     }
 
-    @Test func `transactions whose follower hangs give their slots back, and publish once when it returns`() throws {
+    @Test func `transactions whose follower hangs free their keys, and publish once when it returns`() throws {
         var limits = CoreLimits()
-        limits.transactions.slots = 70
+        limits.transactions.votesMax = 4 * 69
         let (scene, audit, victim) = try auditedScene(limits)
         let node = (victim + 1) % 3
         scene.cluster.stall = { _, to, _, message in to == victim && message.type == .append ? nil : 0 }
@@ -40,25 +40,26 @@ import Wire
             request.batches[0].partition = audit
             return scene.send(.transact(request), to: node)
         }
-        #expect(clients.count { scene.response(to: $0)?.transacted?.isPending == true } == 70)
+        // Each replica gives 70 votes, but not to the same attempts.
+        let committed = clients.count { scene.response(to: $0)?.transacted?.isPending == true }
+        #expect((70...80).contains(committed))
         #expect(
             scene.ask(.transact(scene.increment([Key("0")], publishing: true)), at: node)?.transacted?.isPending
                 == false)
-        #expect(scene.cluster.nodes[node]?.gauges.contains(Statistic.deferredBatches.item(70)) == true)
+        #expect(scene.cluster.nodes[node]?.gauges.contains(Statistic.transactionsOverdue.item(70)) == true)
         scene.cluster.stall = { _, _, _, _ in 0 }
         scene.cluster.run(forMs: 5_000)
-        #expect(scene.cluster.slotWithPlan == nil)
-        #expect(scene.batches(of: audit)?.batches.count == 70)
+        #expect(!scene.cluster.hasVotes)
+        #expect(scene.batches(of: audit)?.batches.count == committed)
     }
 
     @Test(arguments: [[0], [1], [2], [0, 1, 2]])
     func `a healthy partition takes transactions right after a stall`(stalled: [Int]) throws {
         let scene = try auditedScene().scene
-        var (isPublishing, barriers) = (false, 0)
+        var isPublishing = false
         scene.cluster.syncMs = 20...20
         scene.cluster.stall = { _, _, _, message in
             if case .append(let append) = message, !append.batches.isEmpty { isPublishing = true }
-            if message.type == .accept, message.roundKey?.description.contains("deferred") == true { barriers += 1 }
             return message.type == .append ? 5 : 0
         }
         _ = scene.send(.transact(scene.increment([Key("a")], publishing: true)))
@@ -67,26 +68,6 @@ import Wire
         scene.cluster.run(forMs: 1_200)
         #expect(scene.ask(.transact(scene.increment([Key("a")], publishing: true)))?.transacted?.isPending == false)
         #expect(scene.log()?.records.count == 3)
-        // The coordinator cannot tell a stalled primary from a sick one, but it notices its own stall.
-        if stalled.count == 3 { #expect(barriers == 0) }
-    }
-
-    @Test func `deferred batches keep their format, and end with their topic`() throws {
-        let (scene, audit, _) = try auditedScene()
-        var request = scene.increment([Key("a")], publishing: true)
-        (request.batches[0].partition, request.idempotency) = (audit, .init(key: .system("txn-outcome/u/k"), digest: 1))
-        scene.cluster.weather.lostTypes = [.append]
-        #expect(scene.ask(.transact(request))?.transacted?.isPending == true)
-        let registers = scene.cluster.stores[0].registers
-        let batch = try #require(registers.keys.first { $0.description.hasPrefix("\0txn/deferred/\(audit)/") })
-        let note = registers[.system("txn-pending/u/k")]?.accepted?.cell.value(atMs: 0)
-        #expect(note == [1, 1, 0, 0, 0, UInt8(batch.bytes.count), 0] + batch.bytes)
-        var plans = CommittedPlans()
-        for _ in 0..<2 { try plans.add(slot: try #require(registers[batch]?.accepted?.cell)) }
-        #expect(plans.batches(for: audit).missingBatches(after: 0).count == 1)
-        #expect(scene.ask(.deleteTopic(.init(name: "audit"))) == .deleted)
-        scene.cluster.run(forMs: 5_000)
-        #expect(scene.cluster.slotWithPlan == nil)
     }
 
     @Test(arguments: [false, true])

@@ -431,6 +431,8 @@ import Wire
                     let known = isRing ? (to == NodeID(3) ? vote : nil) : (to == NodeID(2) ? accepted : nil)
                     lone.answer(
                         request, from: to, .promise(ReplicaState(accepted: known, promised: prepare.ballot)))
+                case .votesRequest:
+                    lone.answer(request, from: to, .votesPage(VotesPage(plans: [], hasMore: false, floor: .zero)))
                 default: break
                 }
             }

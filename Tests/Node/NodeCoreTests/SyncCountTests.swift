@@ -73,7 +73,7 @@ import Wire
         return scene.cluster.nowMs - beganMs
     }
 
-    @Test(arguments: zip(Request.allCases, [0, 1, 1, 1, 1, 0, 1, 1, 0, 2, 3, 1, 1, 2, 2] as [UInt64]))
+    @Test(arguments: zip(Request.allCases, [0, 1, 1, 1, 1, 0, 1, 1, 0, 1, 2, 1, 1, 1, 1] as [UInt64]))
     mutating func `a request takes its number of syncs, whenever it follows the last one`(
         request: Request, expected: UInt64
     )
@@ -85,11 +85,11 @@ import Wire
         let counts = try (0..<10).map {
             try syncs(of: request, on: Key("k\($0)"), at: node, afterRestMs: 150 + 13 * $0)
         }
-        // The first request finds the node's ballot ceiling and slots cold.
+        // The first request finds the node's ballot ceiling cold.
         #expect(Set(counts.dropFirst()) == [expected], "\(counts)")
     }
 
-    @Test(arguments: zip([Request.put, .acquire, .publish, .publishingTransaction], [1, 1, 1, 3] as [UInt64]))
+    @Test(arguments: zip([Request.put, .acquire, .publish, .publishingTransaction], [1, 1, 1, 2] as [UInt64]))
     func `a rest of up to a minute adds no sync`(request: Request, expected: UInt64) throws {
         scene.cluster.skipsIdleTicks = true
         let node = try #require(scene.log()).primary
@@ -101,7 +101,7 @@ import Wire
     }
 
     @Test(
-        arguments: [(Request.put, 2), (.putIfAbsent, 3), (.publish, 1), (.publishingTransaction, 5)]
+        arguments: [(Request.put, 2), (.putIfAbsent, 3), (.publish, 1), (.publishingTransaction, 3)]
             as [(Request, UInt64)])
     func `an idle cluster first raises its ballot ceilings`(request: Request, expected: UInt64) throws {
         scene.cluster.skipsIdleTicks = true
@@ -122,7 +122,7 @@ import Wire
     }
 
     /// The primary coordinates, and is the first replica of the keys. A request to another node adds a round trip for each of these.
-    @Test(arguments: zip(Request.allCases, [1, 1, 1, 2, 2, 1, 2, 1, 2, 4, 5, 2, 2, 3, 4] as [UInt64]))
+    @Test(arguments: zip(Request.allCases, [1, 1, 1, 2, 2, 1, 2, 1, 1, 1, 2, 2, 2, 1, 1] as [UInt64]))
     func `a request takes its number of round trips between equal sites`(request: Request, expected: UInt64) throws {
         let roundTripMs: UInt64 = 40
         scene.cluster.syncMs = 1...1

@@ -79,6 +79,6 @@ import Wire
         request.idempotency = nil
         #expect(scene.ask(.transact(request))?.transacted != nil)
         #expect(write(SystemKeys.lock.key("l"), bytes: 10, in: scene) == nil)
-        #expect(scene.cluster.slotWithPlan == nil)
+        #expect(!scene.cluster.hasVotes)
     }
 }

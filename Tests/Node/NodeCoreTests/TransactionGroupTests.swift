@@ -47,7 +47,7 @@ import Wire
         #expect(scene.number(of: stock) == 6)
     }
 
-    @Test func `members whose outcomes exceed a slot together commit one by one`() {
+    @Test func `members whose outcomes exceed a vote together commit one by one`() {
         let large = Transact.Write(key: Key("large"), kind: .put, value: Array(repeating: 1, count: 400_000))
         _ = scene.ask(.transact(Transact(writes: [large, .init(key: stock, kind: .increment, amount: 9)])))
         var requests = (0..<6).map(purchase)
@@ -68,7 +68,7 @@ import Wire
         #expect([0, 1, 2, 4, 5].allSatisfy { scene.response(to: clients[$0])?.transacted != nil })
     }
 
-    @Test func `every member of a deferred batch is pending, and published once`() throws {
+    @Test func `every member of an unpublished batch is pending, and published once`() throws {
         _ = scene.ask(.put(9, to: stock))
         let clients = (0..<5).map { scene.send(.transact(purchase($0))) }
         scene.cluster.run(forMs: 500) { clients.contains { scene.cluster.answer(of: $0) != nil } }

@@ -16,7 +16,7 @@ import Wire
             ])
         var found = [keys[0]: FoundCell()]
         found[keys[1]] = second
-        return try TransactionEvaluation(request, found: found, attempt: .zero, watermarks: [], outcomeTtlMs: 9)
+        return try TransactionEvaluation(request, found: found, attempt: .zero, outcomeTtlMs: 9)
     }
 
     @Test func `a commit stores each part's own writes, and a refusal stores nothing`() throws {
@@ -25,7 +25,7 @@ import Wire
         #expect(outcomes.map(\.digest) == [10, 20])
         #expect(outcomes.map { $0.response.writes.map(\.number) } == [[1], [2, 3]])
         let refused = try evaluate(minimum: 2)
-        #expect(refused.cells.isEmpty && refused.publishes.isEmpty)
+        #expect(refused.cells.isEmpty && refused.batches.isEmpty)
     }
 
     @Test func `a part whose key has an outcome, or was not read, stops the commit`() throws {

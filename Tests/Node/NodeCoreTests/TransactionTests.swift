@@ -94,7 +94,7 @@ import Wire
         #expect(writes.map(\.number) == [count, count])
     }
 
-    @Test func `a hot key leaves slots to other transactions`() {
+    @Test func `a hot key does not delay other transactions`() {
         let scene = TransactionCluster()
         let hot = (0..<600).map { _ in scene.send(.transact(scene.increment([a]))) }
         let startMs = scene.cluster.nowMs
@@ -105,10 +105,10 @@ import Wire
         #expect(scene.number(of: a) == Int64(responses.count { $0?.transacted != nil }))
     }
 
-    @Test func `a batch that its partition cannot take is deferred after a restart, and ends with its topic`() {
+    @Test func `a batch that its partition cannot take outlasts a restart, and ends with its topic`() {
         let scene = TransactionCluster()
-        func deferred() -> [UInt64?] {
-            scene.cluster.nodes.map { $0?.gauges.first { $0.name == Statistic.deferredBatches.name }?.value }
+        func waits() -> [TransactionWaits.Vote]? {
+            if case .waits(let found)? = scene.ask(.waitsRequest) { found.votes } else { nil }
         }
         let strict = CreateTopic(name: "strict", configuration: TopicConfiguration(partitions: 1, minInSync: 3))
         var request = scene.increment([a], publishing: true)
@@ -124,11 +124,12 @@ import Wire
         for node in 0..<2 { scene.cluster.crash(node) }
         for node in 0..<2 { scene.cluster.restart(node) }
         scene.cluster.run(forMs: 5_000)
-        #expect(deferred() == [1, 1, nil])
+        #expect(waits()?.map(\.partitions) == [[request.batches[0].partition]])
+        #expect(waits()?.first?.missing == [2.nodeID] && waits()?.first?.isCommitted == true)
         #expect(scene.number(of: a) == 2)
         #expect(scene.ask(.deleteTopic(.init(name: "strict"))) == .deleted)
         scene.cluster.run(forMs: 5_000)
-        #expect(deferred() == [0, 0, nil])
+        #expect(waits() == [])
         #expect(scene.ask(.transact(scene.increment([a])))?.transacted?.writes.first?.number == 3)
     }
 
@@ -151,10 +152,27 @@ import Wire
         let (ballot, stored) = (Ballot(time: HybridTime(5), node: NodeID(2)), word(5) + word(2))
         let bytes = Array([[1], stored, [1, 1, 0, 0, 0, 1, 0, 0x61], stored, [0, 0, 0, 0, 0]].joined())
         let slot = try TransactionSlot(Cell(version: ballot, base: nil, content: .value(bytes), expiryMs: nil))
-        #expect(slot.attempt == ballot && slot.plan?.releases == [ReleaseKey(key: a, attempt: ballot, planned: nil)])
+        #expect(slot == TransactionSlot(attempt: ballot, releases: [.init(key: a, planned: nil)]))
         let outcome = try StoredOutcome(Array([[1], word(9), [1, 0, 0, 0, 6, 3, 0], word(0), [0, 0]].joined()))
         #expect(
             outcome.digest == 9 && outcome.response == Transacted(failures: [.init(reason: .belowMinimum, index: 3)]))
         #expect(throws: WireError.self) { try StoredOutcome([2] + outcome.encoded.dropFirst()) }
+    }
+
+    @Test func `votes, decisions and markers of format 1 stay readable`() throws {
+        func word(_ low: UInt8) -> [UInt8] { [low, 0, 0, 0, 0, 0, 0, 0] }
+        let (ballot, id) = (Ballot(time: HybridTime(5), node: NodeID(2)), word(5) + word(2))
+        func cell(_ parts: [UInt8]...) -> Cell {
+            Cell(version: ballot, base: nil, content: .value(Array(parts.joined())), expiryMs: nil)
+        }
+        let (none, one): ([UInt8], [UInt8]) = ([0, 0, 0, 0], [1, 0, 0, 0])
+        let vote = try StoredVote(
+            cell([1, 0], one, [1], id, [3, 0, 0, 0], none, one, [1, 0, 0x61], id, [1, 0], none))
+        let entry = VotePlan.Entry(key: a, expected: ballot, isAlive: true, cell: nil)
+        #expect(vote.plan == VotePlan(id: ballot, epoch: Epoch(3), sets: [], keys: [entry], batches: []))
+        #expect(vote.owned == [true] && !vote.isCopy)
+        #expect(
+            [cell([1, 1]), cell([1, 0]), cell([2, 1])].map { VoteDecision($0)?.isCommit } == [true, false, nil])
+        #expect(try [cell([1, 1], none), cell([1, 0], one, id)].map { try SlotMarker($0)?.isDone } == [true, false])
     }
 }

@@ -1,4 +1,4 @@
-"""Each test has three nodes and two gateways, whose clocks, disks and links it can change."""
+"""Each test has three nodes, unless it asks for more, and two gateways, whose clocks, disks and links it can change."""
 
 import asyncio
 import contextlib
@@ -8,12 +8,12 @@ import httpx
 import kit
 import pytest
 import stormo
-from cluster import SHAPES, TOKEN, Cluster, CommandFailed
+from cluster import TOKEN, Cluster, CommandFailed, Shape
 
 
 class Site:
-    def __init__(self, folder):
-        self.cluster = Cluster(kit.BINARY, folder, 1, SHAPES["three"], 512, node_flags=("--journal-segment-bytes", "1MiB"))
+    def __init__(self, folder, nodes):
+        self.cluster = Cluster(kit.BINARY, folder, 1, Shape.numbered(nodes), 512, node_flags=("--journal-segment-bytes", "1MiB"))
         self.urls = [f"http://{self.cluster.servers[name].address}:7400" for name in ("g1", "g2")]
         self.client = stormo.Client(self.urls, token=TOKEN)
 
@@ -53,8 +53,8 @@ class Site:
 
 
 @pytest.fixture
-def site(tmp_path):
-    site = Site(tmp_path / "cluster")
+def site(request, tmp_path):
+    site = Site(tmp_path / "cluster", getattr(request, "param", 3))
     try:
         site.start()
         yield site

@@ -66,10 +66,6 @@ class Partition:
     def registers(self):
         return [f"\0topic/{self.topic}", f"\0partition/{self.topic_id:016x}/{self.index:04}"]
 
-    @property
-    def barrier(self):
-        return f"\0txn/deferred/{self.topic_id:016x}/{self.index}"
-
 
 class Placement:
     """The ring and the partitions of a healthy cluster. The data of a request is a list of replica sets."""

@@ -104,9 +104,9 @@ def requests(placement):
     for partition in (partition for name in PLAIN_TOPICS for partition in placement.topics[name]):
         data, key = placement.of_partition(partition), f"order/{partition}"
         yield request("publish", partition, data, publish, partition)
-        yield request("transaction", partition, data + placement.of_keys(key, partition.barrier), transact, key, partition)
+        yield request("transaction", partition, data + placement.of_keys(key), transact, key, partition)
         # A transaction fires it, so it needs the barrier too.
-        timer_keys = placement.of_keys(f"\0timer-pause/{partition.topic}", partition.barrier)
+        timer_keys = placement.of_keys(f"\0timer-pause/{partition.topic}")
         yield request("delayed record", partition, data + timer_keys, publish_later, partition)
     for queue in QUEUES:
         yield request("job", queue, placement.of_queue(queue), run_job, queue)

@@ -11,13 +11,6 @@ import Testing
         }
     }
 
-    @Test func `histories with votes have one serial order`() {
-        for seed in 0..<UInt64(60) {
-            let failures = Simulator.run(Scenario(seed: seed, .votes)).failures
-            #expect(failures.isEmpty, "stormo-sim run --votes --seed \(seed) --trace: \(failures)")
-        }
-    }
-
     @Test func `the check refuses write skew, which each key alone would allow`() {
         func verdict(secondSees seen: Int64?) -> Linearizability.Verdict {
             let history = [nil, seen].enumerated().map { key, seen in

@@ -55,11 +55,9 @@ import Wire
     {
         var source = OnePartition(logs: logs, revision: revision)
         if let planned {
-            var plan = TransactionPlan()
             let batch = batches[0].renumbered(producerID: 0, sequence: planned.tag)
-            plan.publishes = [PublishTagged(partition: OnePartition.id, from: planned.from, batch: batch)]
-            let slot = TransactionSlot(attempt: .zero, plan: plan)
-            try source.plans.add(slot: Cell(version: .zero, base: nil, content: .value(slot.encoded), expiryMs: nil))
+            let publish = PublishTagged(partition: OnePartition.id, from: planned.from, batch: batch)
+            source.plans.add(TransactionSlot(attempt: .zero, publishes: [publish]))
         }
         let folder = BackupFolder(path: "\(scratch.path)/backups")
         let previous = try? folder.entry(named: nil)

@@ -114,11 +114,18 @@ import Wire
             guard name != "undecided" else { continue }
             var batch = try RecordBatch(
                 records: [Record(key: nil, value: Array(name.utf8), timestampMs: 1)], sequence: UInt64(10 + slot))
-            var plan = TransactionPlan()
             let planned = Cell(version: attempt, base: .zero, content: .value([65]), expiryMs: nil)
-            plan.releases = [ReleaseKey(key: Key(name), attempt: attempt, planned: planned)]
-            plan.publishes = [PublishTagged(partition: partition, from: 1, batch: batch)]
-            entries.append(cell(TransactionSlot.key(of: intent), TransactionSlot(attempt: attempt, plan: plan).encoded))
+            var plan = ByteWriter()
+            plan.integer(UInt8(1))
+            plan.ballot(attempt)
+            plan.bool(true)
+            plan.list([Key(name)]) { plan, key in
+                plan.key(key)
+                plan.ballot(attempt)
+                plan.optional(planned) { $0.cell($1) }
+            }
+            plan.list([PublishTagged(partition: partition, from: 1, batch: batch)]) { $1.encode(into: &$0) }
+            entries.append(cell(SystemKeys.slot.key("1/\(slot)"), plan.bytes))
             (batch.baseOffset, batch.epoch) = (1, 2)
             if name == "published" { entries.append(.append(partition, [batch])) }
         }
@@ -126,6 +133,42 @@ import Wire
         let salvaged = try salvage(1)
         #expect(try salvaged.keys() == ["published": "A", "unpublished": "A"])
         #expect(try salvaged.records() == [0: "plain", 1: "published", 2: "unpublished"])
+    }
+
+    /// Each attempt writes the key of its name, and publishes the name.
+    private func votes(_ names: [String]) throws -> [JournalEntry] {
+        try names.enumerated().map { number, name in
+            let id = attempt(name)
+            var batch = try RecordBatch(
+                records: [Record(key: nil, value: Array(name.utf8), timestampMs: 1)], sequence: id.time.rawValue)
+            batch.appendedMs = id.time.milliseconds
+            let planned = Cell(version: id, base: .zero, content: .value([65]), expiryMs: nil)
+            let plan = VotePlan(
+                id: id, epoch: Epoch(1), sets: name == "slow" ? [] : [.init(nodes: (1...3).map { NodeID(UInt64($0)) })],
+                keys: [.init(key: Key(name), expected: .zero, isAlive: false, cell: planned)],
+                batches: [.init(partition: partition, batch: batch)])
+            return .register(StoredVote.key(number), StoredVote(plan: plan, isCopy: false, owned: [true]).state)
+        }
+    }
+
+    private func attempt(_ name: String) -> Ballot {
+        Ballot(time: HybridTime(milliseconds: 10 + UInt64(name.count)), node: NodeID(1))
+    }
+
+    @Test func `votes are judged as by a recovery, and by a reported guess where too few are left`() async throws {
+        let common = try [topic, configuration(inSync: [1, 2])] + log([("plain", 2)])
+        let abort = cell(VoteDecision.key(of: attempt("aborted")), [1, 0])
+        try await nodes.write(1, common + votes(["unanimous", "slow", "aborted", "one"]) + [abort])
+        try await nodes.write(2, common + votes(["unanimous", "slow", "aborted"]))
+        let both = try salvage(1, 2)
+        #expect(try both.keys() == ["unanimous": "A"])
+        #expect(try both.records() == [0: "plain", 1: "unanimous"])
+        #expect(!both.warnings.contains { $0.contains("had committed") })
+        let alone = try salvage(1)
+        #expect(try alone.records() == [0: "plain", 1: "one", 2: "slow", 3: "unanimous"])
+        #expect(
+            try alone.keys().count == 3
+                && alone.warnings.contains { $0.contains("whether 3 transactions had committed") })
     }
 
     @Test func `a node that had lost its data does not count as a replica`() async throws {

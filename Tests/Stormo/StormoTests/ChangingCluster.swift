@@ -42,14 +42,10 @@ struct ChangingCluster: BackupSource {
         plans = CommittedPlans()
         guard draw(5) == 0 else { return }
         let published = draw(2) == 0 ? batches.last : nil
-        var plan = TransactionPlan()
-        plan.publishes = [
-            PublishTagged(
-                partition: Self.partition, from: published?.baseOffset ?? offsets.upperBound,
-                batch: try published ?? newBatch())
-        ]
-        let slot = TransactionSlot(attempt: .zero, plan: plan)
-        try plans.add(slot: Cell(version: .zero, base: nil, content: .value(slot.encoded), expiryMs: nil))
+        let publish = PublishTagged(
+            partition: Self.partition, from: published?.baseOffset ?? offsets.upperBound,
+            batch: try published ?? newBatch())
+        plans.add(TransactionSlot(attempt: .zero, publishes: [publish]))
     }
 
     private mutating func changeKey() {

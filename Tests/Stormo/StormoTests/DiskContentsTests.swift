@@ -34,11 +34,10 @@ import Wire
         #expect(contents.clause.hasSuffix("system keys of unknown size"))
     }
 
-    @Test func `a budget that refuses and records that wait are problems`() {
+    @Test func `a budget that refuses is a problem`() {
         let statistics = NodeStatistics(items: [
-            Statistic.outcomeBudgetUsed.item(50), Statistic.deferredAge.item(10_000),
+            Statistic.outcomeBudgetUsed.item(50)
         ])
         #expect(DiskContents(statistics).outcomeProblem(of: "n1")?.fix.contains("forget-outcomes") == true)
-        #expect(Problem.deferredBatches(in: [statistics]).map(\.kind) == [.transactionStuck])
     }
 }

@@ -109,6 +109,23 @@ import Wire
         scene.statistics[1] = ["transactions_overdue": 1, "transaction_overdue_ms": 12_000]
         let keys = DoctorReport(scene.answers, [:]).checks.first { $0.name == "keys" }
         #expect(keys?.problems.map(\.kind) == [.transactionStuck])
+        scene.statistics[1] = ["transactions_overdue": 9, "transaction_overdue_ms": 3_000]
+        #expect(ClusterDiagnosis(scene.answers).problems.isEmpty)
+    }
+
+    @Test func `an undecided transaction names its keys and the nodes that would free them`() throws {
+        var answers = Scene().answers
+        let member = try #require(answers.cluster.ringMembers.last)
+        let keys = [Key("stock\u{1B}[2J"), SystemKeys.outcome.key("ada/secret")]
+        let vote = TransactionWaits.Vote(
+            ageMs: 12_000, isCommitted: false, keys: keys, partitions: [], missing: [member.id])
+        answers.waits = [
+            NodeID(1): .init(votes: [vote], migrationObstacle: ""),
+            NodeID(2): .init(votes: [vote], migrationObstacle: ""),
+        ]
+        let lines = ClusterDiagnosis(answers).problems.map(\.line)
+        #expect(
+            lines.count == 1 && lines[0].contains(#"lock "stock\u{1B}[2J": bring back \#(member.name),"#), "\(lines)")
     }
 
     @Test(arguments: delays)

@@ -224,11 +224,11 @@ struct FrameVector: Decodable {
                         reads: [.init(cell: Samples.valueCell), .init(cell: nil)],
                         writes: [.init(version: Samples.later, expiryMs: nil, number: 4)], isPending: true))
             ),
-            ("hold", .hold(HoldKey(key: Key("a"), intent: Samples.intent))),
-            ("held", .held(KeyHeld(accepted: AcceptedCell(ballot: Samples.later, cell: Samples.heldCell), stampMs: 8))),
             (
-                "release of a held key",
-                .release(ReleaseKey(key: Key("a"), attempt: Samples.later, planned: Samples.casCell))
+                "state of a held key",
+                .replicaState(
+                    ReplicaState(
+                        accepted: AcceptedCell(ballot: Samples.later, cell: Samples.heldCell), promised: Samples.later))
             ),
             (
                 "publishTagged",

@@ -57,8 +57,8 @@ import Wire
             25:pin 26:pinned 27:keepPin 28:unpin 29:scanPin 30:fetchPin 31:pinnedLog \
             32:readRequest 33:readAnswer 34:writeRequest 35:writeAnswer 36:scanRequest 37:scanAnswer 38:watchRequest \
             39:watchAnswer 62:namedWrite 46:changeKeySet 47:keySetRequest \
-            40:transact 41:transacted 42:hold 43:held 44:release 45:publishTagged \
-            144:voteRequest 145:voteAnswer 146:voteQuery 147:voteUpdate 148:horizonRequest 149:horizon 150:votesRequest 151:votesPage \
+            40:transact 41:transacted 45:publishTagged \
+            144:voteRequest 145:voteAnswer 146:voteQuery 147:voteUpdate 148:horizonRequest 149:horizon 150:votesRequest 151:votesPage 152:waitsRequest 153:waits \
             48:createTopic 49:describeTopics 50:topics 51:deleteTopic 52:deleted 53:produce 54:produced \
             55:fetch 56:fetched 57:offsetRequest 58:offsetAnswer 59:alterTopic 60:electPrimary 61:elected 63:forward 64:prepare 65:promise 66:accept 67:accepted 68:refused 69:replicaRead 70:replicaState \
             71:replicaScan 88:liveScan 72:replicaPage 73:subscribe 74:subscribed 75:changedKeys 76:changeInterests 77:signalRequest 78:signals 79:deleteIncarnation 80:append 81:appended 82:reconfigured 83:logQuery 84:logState 85:batchQuery 86:batchCopies 87:spaceReport 89:linkReport 96:bootstrapRequest \

@@ -142,7 +142,7 @@ private struct ValueVector {
         let texts: Set<String> = [
             "host",
             "kind", "address", "zone", "detail", "owner", "cluster_name", "failure", "text", "series", "peer",
-            "topic_name", "version", "place", "node", "replacement", "topic",
+            "topic_name", "version", "place", "node", "replacement", "topic", "migration_obstacle",
         ]
         let bytesNamedLikeTexts: Set<String> = ["counts"]
         for vector in try ValueVector.all(file) where vector.message != "gossip" {

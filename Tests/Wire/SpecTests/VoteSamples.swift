@@ -16,7 +16,14 @@ enum VoteSamples {
             .voteUpdate(VoteUpdate(id: Samples.later, verdict: .committed, published: 5)),
             .horizonRequest(HorizonRequest(key: Key("a"))), .horizon(Horizon(hasOpen: true, beforeMs: 8)),
             .votesRequest(VotesRequest(after: Samples.ballot)),
-            .votesPage(VotesPage(plans: [plan], hasMore: true, floor: HybridTime(9))),
+            .votesPage(VotesPage(plans: [plan], hasMore: true, floor: HybridTime(9))), .waitsRequest,
+            .waits(
+                TransactionWaits(
+                    votes: [
+                        .init(
+                            ageMs: 7, isCommitted: false, keys: [Key("a")], partitions: [Samples.partition],
+                            missing: [NodeID(3)])
+                    ], migrationObstacle: "")),
         ]
         return messages.map { ("\($0.type)", $0) }
     }

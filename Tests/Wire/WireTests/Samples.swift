@@ -250,13 +250,19 @@ enum Samples {
             .batchCopies(BatchCopies(partition: partition, offset: .max, isVerified: false, batches: [appended])))
         let intent = Intent(attempt: ballot, slot: .max, sinceMs: .max)
         for var cell in cells {
-            messages.append(.release(ReleaseKey(key: key512, attempt: ballot, planned: cell)))
             cell.intent = intent
-            messages.append(.held(KeyHeld(accepted: AcceptedCell(ballot: ballot, cell: cell), stampMs: .max)))
+            messages.append(.accept(Accept(key: key512, ballot: ballot, cell: cell, next: nil)))
         }
         messages += [
             .transact(Transact(checks: [.init(key: key512, kind: .json)], writes: [.init(key: key512, kind: .delete)])),
-            .transacted(Transacted(reads: [.init(cell: nil)])), .hold(HoldKey(key: key512, intent: intent)),
+            .transacted(Transacted(reads: [.init(cell: nil)])), .waitsRequest,
+            .waits(
+                TransactionWaits(
+                    votes: [
+                        .init(
+                            ageMs: .max, isCommitted: true, keys: [key512], partitions: [partition],
+                            missing: [NodeID(3)])
+                    ], migrationObstacle: "why")),
             .publishTagged(PublishTagged(partition: partition, from: .max, batch: appended)),
         ]
         let plan = VotePlan(

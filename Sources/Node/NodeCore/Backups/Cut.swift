@@ -11,7 +11,7 @@ package struct Cut: Sendable {
     /// The time by which expiry is judged, in milliseconds since 1970.
     package let timeMs: UInt64
     /// The newest ring of the nodes. No later one was in use, because its quorums meet those of this one.
-    let ring: Ring
+    package let ring: Ring
     /// The nodes that could vote on keys under that ring.
     let voters: [NodeID]
 

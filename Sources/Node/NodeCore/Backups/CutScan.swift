@@ -17,12 +17,12 @@ package struct CutScan: Sendable {
     private let cut: Cut
     private let prefix: [UInt8]
     private var cursors: [Cursor]
-    private var voted: ArraySlice<ReplicaPage.Item>
+    private var voted: VotedCells
 
-    /// An empty prefix leaves out the system's keys. `voted` are the cells of `CutVotes`, which count as further copies.
-    package init(_ cut: Cut, prefix: [UInt8], voted: [ReplicaPage.Item] = []) {
+    /// An empty prefix leaves out the system's keys.
+    package init(_ cut: Cut, prefix: [UInt8], plans: CommittedPlans = CommittedPlans()) {
         (self.cut, self.prefix) = (cut, prefix)
-        self.voted = voted.filter { $0.key.bytes.starts(with: prefix) && (prefix.first == 0 || !$0.key.isSystem) }[...]
+        voted = plans.votedCells(under: prefix)
         cursors = cut.voters.map { Cursor(node: $0) }
     }
 
@@ -50,8 +50,7 @@ package struct CutScan: Sendable {
         }
         var found: [(key: Key, cell: Cell)] = []
         while !cursors.contains(where: \.needsPage),
-            case let listed = cursors.lazy.compactMap(\.items.first?.key).min(),
-            let key = voted.first.map({ min($0.key, listed ?? $0.key) }) ?? listed
+            let key = voted.nextKey(before: cursors.lazy.compactMap(\.items.first?.key).min())
         {
             // A former owner may still have a key that was deleted since.
             let replicas = ReplicaSet(cut.ring, token: key.token).nodes
@@ -60,11 +59,7 @@ package struct CutScan: Sendable {
                 let copy = cursors[index].items.removeFirst().accepted
                 if replicas.contains(cursors[index].node), copy.ballot >= newest?.ballot ?? .zero { newest = copy }
             }
-            while voted.first?.key == key {
-                let copy = voted.removeFirst().accepted
-                if copy.ballot > newest?.ballot ?? .zero { newest = copy }
-            }
-            if let newest { found.append((key, newest.cell)) }
+            if let newest = voted.take(key, or: newest) { found.append((key, newest.cell)) }
         }
         return found
     }

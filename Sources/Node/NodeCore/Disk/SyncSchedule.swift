@@ -64,6 +64,13 @@ struct SyncSchedule {
         gathered.present += 1
     }
 
+    /// The same only among many transactions, because a lone one has no siblings.
+    mutating func gatherInCrowd(around sequence: JournalSequence) {
+        guard areCostly else { return }
+        if gathered.previous >= limits.crowdEntries { gathersThrough = sequence }
+        gathered.present += 1
+    }
+
     /// The last entry that is not deferred.
     @inline(__always)
     func lastUrgent(upTo latest: JournalSequence) -> JournalSequence {
@@ -92,13 +99,10 @@ extension NodeContext {
 
     var syncDemand: SyncDemand { needsSync ? syncs.demand(durable: gate.durable) : .later }
 
-    /// A transaction's holds come from several nodes, and so do its releases. Each group should share one sync.
+    /// The end of one attempt's decision arrives just before the next one's decision, and both should share a sync.
     @inline(__always)
-    mutating func gatherIfTransactional(_ key: Key, _ state: RegisterState, at sequence: JournalSequence) {
-        guard syncs.areCostly else { return }
-        let freesSlot = TransactionSlot.isOne(key) && TransactionSlot.planner(in: state) == nil
-        if state.accepted?.cell.intent != nil || freesSlot || SystemKeys(key) == .outcome {
-            syncs.gather(around: sequence)
-        }
+    mutating func gatherIfDecision(_ key: Key, _ state: RegisterState, at sequence: JournalSequence) {
+        guard syncs.areCostly, state.accepted?.cell.expiryMs != nil, SystemKeys(key) == .decision else { return }
+        syncs.gather(around: sequence)
     }
 }

@@ -83,12 +83,11 @@ extension RegisterCoordinator {
     /// Suspends a client's compare-and-set during another client's turn. It waits for at most one turn.
     mutating func waitForDistantTurn(_ operation: Operation, _ context: inout NodeContext) -> Bool {
         guard case .client(let channel, _) = operation.requester, operation.expectedVersion != nil,
-            !operation.hasMetIntent, !operation.hasWaitedForTurn,
+            !operation.hasWaitedForTurn,
             let untilMs = distantTurns.holdBack(operation.id, of: channel, on: operation.key, nowMs: context.nowMs)
         else { return false }
-        suspend(operation, &context)
+        suspend(operation, untilMs: untilMs, &context)
         operation.hasWaitedForTurn = true
-        operation.phase = .awaitingRelease(untilMs: untilMs)
         return true
     }
 

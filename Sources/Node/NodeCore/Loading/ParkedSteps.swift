@@ -27,7 +27,6 @@ enum ParkedStep {
         case clearing
         case expirySweep
         case hints
-        case slotSearch
         case census
         case timerSearch
         case timers

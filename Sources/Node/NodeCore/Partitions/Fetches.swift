@@ -42,8 +42,7 @@ extension PartitionReplicas {
             toCommit || ask.query == .earliest
                 || mayReportEnd(to: .offset(ask, channel, request), partition, primary, &context)
         else { return }
-        var end = max(first, primary.highWatermark)
-        if TransactionMutation.searchStartsAtLogEnd.isOn { end = partition.log?.end ?? end }
+        let end = max(first, primary.highWatermark)
         let search: LogSearch =
             switch ask.query {
             case .earliest: .holding(first)

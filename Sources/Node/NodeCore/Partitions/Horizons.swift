@@ -1,10 +1,10 @@
 import Wire
 
-/// A vote can outlive its batch, so a log forgets a batch only below the partition's horizon (docs/internals/votes.md).
+/// A vote can outlive its batch, so a log forgets a batch only below the partition's horizon (docs/internals/transactions.md).
 extension PartitionReplicas {
     /// The append time before which retention may delete batches, and compaction may join them to gaps.
     func horizonMs(of partition: Partition, _ context: NodeContext) -> UInt64 {
-        guard context.limits.transactions.usesVotes, !VoteMutation.deletionIgnoresHorizon.isOn else { return .max }
+        guard !VoteMutation.deletionIgnoresHorizon.isOn else { return .max }
         return max(partition.horizonMs, partition.primary?.configuration.horizonMs ?? 0)
     }
 

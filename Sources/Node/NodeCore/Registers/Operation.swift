@@ -49,10 +49,7 @@ enum Requester {
     case expirySweep
     /// A damaged register that is repaired under a ballot.
     case recover(Key, Ballot)
-    /// The coordinator of a transaction, which may be this node.
-    case peer(ChannelID, RequestID)
     indirect case transaction(TransactionStep)
-    indirect case intent(IntentStep)
     /// The round of a lane of timers.
     indirect case timer(Key, TimerRound.Step)
     /// Nobody.
@@ -91,19 +88,13 @@ final class Operation {
         indirect case settle(AcceptedCell)
         /// Asks nodes one question and hands their answers on.
         indirect case fanOut(Message, ReplicaSet)
-        /// Puts an intent on the key, once it has no other. The same round first applies the release that it carries.
-        indirect case hold(Intent, carrying: ReleaseKey?)
-        indirect case release(ReleaseKey)
-
-        /// A hold that carries no release.
-        static func hold(_ intent: Intent) -> Goal { .hold(intent, carrying: nil) }
 
         /// What the operation brings to be proposed without having been promised it: only a higher ballot may carry it.
         var newestKnown: Ballot? {
             switch self {
             case .deliver(let kept): kept.version
             case .settle(let seen): seen.ballot
-            case .read, .write, .scan, .fanOut, .hold, .release: nil
+            case .read, .write, .scan, .fanOut: nil
             }
         }
     }
@@ -144,8 +135,8 @@ final class Operation {
         case accepting(Commit)
         /// Waits for a moment before the next attempt.
         case pausing(untilMs: UInt64, Purpose)
-        /// A transaction holds its key, or a distant client has a turn. It is outside its `KeyQueue`, and tries again at this time.
-        case awaitingRelease(untilMs: UInt64)
+        /// Its key has an intent, or another writer has a turn. It is outside its `KeyQueue`, and tries again at this time.
+        case suspended(untilMs: UInt64)
         /// Waits for pages, then for its unsettled keys.
         case scanning
         /// Waits for answers to hand on.
@@ -186,8 +177,8 @@ final class Operation {
     var overwritten: [(OperationID, Ballot?)] = []
     /// Whether a majority reported its highest ballot before the first version was made.
     var hasQueriedBallots = false
-    /// Whether it has waited for a transaction.
-    var hasMetIntent = false
+    /// Whether `SlotMigration` had ended before its present rounds began, so that an intent which they find means nothing.
+    var ignoresIntents = false
     /// Whether it has waited for a distant client's turn.
     var hasWaitedForTurn = false
     /// No version that this operation makes is later.
@@ -242,7 +233,7 @@ final class Operation {
             (isConditional, writeConsistency) = (change.isConditional, consistency)
             access = consistency == .quorum && !change.isConditional ? .overwrite : .write
         case .read: (access, isConditional, writeConsistency) = (.read, false, nil)
-        case .scan, .deliver, .settle, .fanOut, .hold, .release:
+        case .scan, .deliver, .settle, .fanOut:
             (access, isConditional, writeConsistency) = (.write, false, nil)
         }
     }
@@ -284,6 +275,14 @@ final class Operation {
         case .watchPage(.snapshot(_, let page)): page.isFirstScan ? page.from.time.milliseconds : nil
         case .watchPage: nil
         default: .max
+        }
+    }
+
+    /// The version that a compare-and-set expects.
+    var expectedVersion: Ballot? {
+        switch goal {
+        case .write(.put(_, _, .version(let version)), _), .write(.delete(.version(let version)), _): version
+        default: nil
         }
     }
 

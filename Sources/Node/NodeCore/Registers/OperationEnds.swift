@@ -38,7 +38,7 @@ extension RegisterCoordinator {
 
     mutating func finish(_ operation: Operation, _ result: OperationResult, _ context: inout NodeContext) {
         let wasQueued = if case .queued = operation.phase { true } else { false }
-        let wasSuspended = if case .awaitingRelease = operation.phase { true } else { false }
+        let wasSuspended = if case .suspended = operation.phase { true } else { false }
         pacer.finish(operation.id, nowMs: context.nowMs)
         releaseMemory(of: operation, &context)
         if case .written = result { finishOverwritten(by: operation, &context) }
@@ -51,7 +51,22 @@ extension RegisterCoordinator {
         if !context.peers.distant.isEmpty, case .written(let answer) = result {
             updateDistantTurns(after: operation, answer, &context)
         }
-        if !waiters.isEmpty { wakeWaiters(after: operation, result, &context) }
+    }
+
+    /// Takes an operation out of its key's queue until a time, or until `wake`.
+    mutating func suspend(_ operation: Operation, untilMs: UInt64, _ context: inout NodeContext) {
+        operation.round = operations.nextRound(of: operation)
+        (operation.phase, operation.asked) = (.suspended(untilMs: untilMs), 0)
+        pacer.finish(operation.id, nowMs: context.nowMs)
+        leaveQueue(operation, wasQueued: false, &context)
+    }
+
+    mutating func wake(_ id: OperationID, _ context: inout NodeContext) {
+        guard let operation = operations[id], case .suspended = operation.phase else { return }
+        (operation.phase, operation.attempts, operation.ignoresIntents) = (.queued, 0, context.areSlotsFinished)
+        operation.stampMs = max(operation.stampMs, context.stamp().milliseconds)
+        guard queues[operation.key, default: KeyQueue()].enter(id, operation.access) else { return }
+        resume(operation, renewedPurpose(operation), &context)
     }
 
     /// An operation is over, for its replicas as well.
@@ -120,4 +135,9 @@ extension RegisterCoordinator {
             context.refuse(channel, request, .internalError, "an internal answer reached a client's request")
         }
     }
+}
+
+extension Key {
+    /// How an error names the key.
+    var label: String { "'\(String(decoding: bytes.drop { $0 == 0 }, as: UTF8.self))'" }
 }

@@ -23,7 +23,7 @@ extension RegisterCoordinator {
                 finish(operation, .failed(.readOnly, "\(context.identity.name) takes no writes: \(reason)"), &context)
             case .fanningOut where context.callsSilentNode(operation): refuseUnreachable(operation, &context)
             case .scanning where operation.scanProgress?.omitsDead == true: scanAdvanced(operation, &context)
-            case .awaitingRelease(let untilMs): tickWaiter(operation, untilMs: untilMs, &context)
+            case .suspended(let untilMs) where context.nowMs >= untilMs: wake(operation.id, &context)
             case .reading where context.nowMs >= operation.roundStartedMs + limits.readHedgeMs:
                 hedge(operation, &context)
             case .accepting, .preparing, .writingBack, .queryingBallots, .awaitingLate:
@@ -50,8 +50,6 @@ extension RegisterCoordinator {
             lateAnswered(operation, &context)
         } else if let answer = operation.scanProgress?.partialAnswer {
             finish(operation, .scanned(answer), &context)
-        } else if operation.versions.isEmpty, operation.hasMetIntent {
-            giveUpWaiting(operation, &context)
         } else if operation.versions.isEmpty {
             refuseUnreachable(operation, &context)
         } else {
@@ -100,7 +98,7 @@ extension RegisterCoordinator {
                 operation.replicaSet = context.replicaSet(of: operation.key)
             }
             switch operation.phase {
-            case .queued, .pausing, .awaitingLate, .hinting, .awaitingRelease: break
+            case .queued, .pausing, .awaitingLate, .hinting, .suspended: break
             case .preparing(let purpose):
                 // An answer to the old round must find nothing.
                 operation.round = operations.nextRound(of: operation)

@@ -30,26 +30,6 @@ package struct PromisedPaths {
             case .acquire, .renew, .release: return false
             }
         }
-
-        /// Whether a streak has moved the key's rounds to another node since. The replicas would refuse the ballot.
-        func isOutdated(for goal: Operation.Goal) -> Bool {
-            let held = newest.cell.intent?.attempt
-            switch goal {
-            case .hold(_, let release?): return held != release.attempt
-            case .release(let release):
-                return held.map { $0.node == release.attempt.node && $0 < release.attempt } ?? false
-            default: return false
-            }
-        }
-
-        func serves(_ goal: Operation.Goal) -> Bool {
-            switch goal {
-            case .write(let change, _): serves(change)
-            case .release(let release), .hold(_, let release?):
-                !lacksValue || release.applied(to: newest.cell).version != newest.cell.version
-            default: !lacksValue
-            }
-        }
     }
 
     // What was not used while as many came after it goes, half of all at a time.
@@ -91,11 +71,6 @@ package struct PromisedPaths {
     /// A path is of no use any more.
     mutating func drop(_ key: Key) { _ = remove(key) }
 
-    /// Drops a path whose cell still has an intent that another node has removed.
-    mutating func drop(_ key: Key, heldBy intent: Intent) {
-        if (newer[key] ?? older[key])?.newest.cell.intent == intent { drop(key) }
-    }
-
     /// No path outlives its epoch.
     mutating func dropAll() { self = PromisedPaths() }
 
@@ -136,6 +111,11 @@ struct Collisions {
 extension RegisterCoordinator {
     mutating func dropUnusedPaths() { promisedPaths.dropOlder() }
 
+    /// A change on an outdated path is refused, and its outcome is unknown once two transactions have come between.
+    mutating func dropPaths(changedBy plan: VotePlan) {
+        for entry in plan.keys where entry.cell != nil { promisedPaths.drop(entry.key) }
+    }
+
     /// Runs a conditional change on a ballot that is promised already; says whether there was one.
     mutating func runFast(_ operation: Operation, _ context: inout NodeContext) -> Bool {
         let key = operation.key
@@ -144,14 +124,9 @@ extension RegisterCoordinator {
         else { return false }
         guard !collisions.isHot(key, nowMs: context.nowMs), let path = promisedPaths.take(key) else { return false }
         // The other replicas have probably raised their floors too, and would refuse the ballot.
-        guard !path.isOutdated(for: operation.goal), path.ballot > context.promises.floor else { return false }
-        if let intent = operation.obstacle(on: path.newest.cell) {
-            // The ballot is unused, and saves the release its prepare.
-            promisedPaths.remember(key, path, max: limits.promisedPathsMax, bytesMax: limits.promisedPathsBytesMax)
-            wait(operation, for: intent, &context)
-            return true
-        }
-        guard path.serves(operation.goal), !operation.needsFreshBallot else { return false }
+        guard path.ballot > context.promises.floor, case .write(let wanted, _) = operation.goal, path.serves(wanted),
+            !operation.needsFreshBallot
+        else { return false }
         // The promise may be forgotten with a tombstone when it is old enough.
         guard path.ballot.time.milliseconds + context.limits.resolveAgeMaxMs > context.clock.latest.milliseconds
         else { return false }
@@ -164,7 +139,7 @@ extension RegisterCoordinator {
         context.counters[.fastPaths] += 1
         operation.ballot = path.ballot
         operation.newest = path.newest
-        if Mutation.fastMismatchFromMemory.isOn, case .write(let wanted, _) = operation.goal,
+        if Mutation.fastMismatchFromMemory.isOn,
             case .refuse = wanted.evaluate(
                 current: path.newest.cell, ballot: path.ballot, stampMs: operation.stampMs, context.steps)
         {
@@ -181,7 +156,7 @@ extension RegisterCoordinator {
     /// The ballot that an accept asks the replicas to promise along: only for operations that others like it follow.
     mutating func nextBallot(for operation: Operation, _ context: inout NodeContext) -> Ballot? {
         switch operation.goal {
-        case .write(_, .serial), .hold, .release: break
+        case .write(_, .serial): break
         default: guard operation.isConditional else { return nil }
         }
         guard !RingRegister.isOne(operation.key),

@@ -16,8 +16,6 @@ extension RegisterCoordinator {
         // Every node prefers the ids that follow its own. Its reads then share writes to few peers, and the load is still even.
         var candidates = reachableBits(operation, &context) & ~withdrawn & ~trailing & ~targets
         candidates &= ~context.needlessSuspects(of: operation, among: candidates | targets)
-        // A majority has just synced the hold, and any other replica would answer only after its own sync.
-        if context.syncs.areCostly, case .transaction(.validation) = operation.requester { targets |= candidates }
         let own = context.identity.id.rawValue
         while !set.isQuorum(targets),
             let index = set.nodes.indices.lazy.filter({ [candidates] in candidates & 1 << $0 != 0 })

@@ -9,7 +9,6 @@ struct RegisterCoordinator {
     var operations = OperationTable()
     /// Those of one key take turns.
     var queues: [Key: KeyQueue] = [:]
-    var waiters = IntentWaiters()
     var distantTurns = DistantTurns()
     var promisedPaths = PromisedPaths()
     var collisions = Collisions()
@@ -55,7 +54,6 @@ struct RegisterCoordinator {
         switch goal {
         case .scan: set = context.ring.map(ReplicaSet.init(allOf:)) ?? .empty
         case .fanOut(_, let asked): set = asked
-        case .release(let release) where release.isRecall: return context.reportRecall(of: key)
         default: set = context.replicaSet(of: key)
         }
         let isTree = if case .fanOut(.treeRequest, _) = goal { true } else { false }
@@ -63,7 +61,9 @@ struct RegisterCoordinator {
             id: operations.nextID(), key: key, goal: goal, requester: requester, set: set, startedMs: context.nowMs,
             deadlineMs: context.nowMs + (isTree ? context.limits.treeTimeoutMs : context.limits.operationTimeoutMs))
         operation.stampMs = context.stamp().milliseconds
-        (operation.versionBound, operation.name) = (versionBound, name)
+        (operation.versionBound, operation.name, operation.ignoresIntents) = (
+            versionBound, name, context.areSlotsFinished
+        )
         operations.insert(operation)
         context.operationsInFlight = operations.count
         switch goal {
@@ -71,7 +71,6 @@ struct RegisterCoordinator {
             context.counters[.scans] += 1
             return startScan(operation, &context)
         case .fanOut, .read(.local): return run(operation, &context)
-        case .hold, .release: break
         case .read, .deliver, .settle: context.counters[.reads] += 1
         case .write(let change, _):
             context.counters[.writes] += 1
@@ -88,14 +87,7 @@ struct RegisterCoordinator {
         }
         if !distantTurns.isEmpty, waitForDistantTurn(operation, &context) { return }
         if !context.voteTurns.isEmpty, waitForVoteTurn(operation, &context) { return }
-        if !waiters.isEmpty, operation.isConditional || operation.intent != nil, operation.carriedRelease == nil,
-            waiters.mustWait(operation.id, on: operation.key)
-        {
-            return wait(operation, for: nil, &context)
-        }
         switch operation.goal {
-        case .release(let release) where cancelHold(by: operation, release, &context): break
-        case .hold, .release: if !runFast(operation, &context) { prepare(operation, .change, &context) }
         case .read(.local), .read(.one): readOne(operation, &context)
         case .read(.serial), .deliver, .settle: prepare(operation, .read, &context)
         case .read: read(operation, &context)
@@ -273,7 +265,7 @@ struct RegisterCoordinator {
                 acceptFailed(operation, commit, &context)
             }
         case .awaitingLate: lateAnswered(operation, &context)
-        case .queued, .pausing, .hinting, .awaitingRelease: break
+        case .queued, .pausing, .hinting, .suspended: break
         }
     }
 
@@ -351,15 +343,12 @@ struct RegisterCoordinator {
     /// A quorum has promised: what follows depends on why it was asked.
     private mutating func prepared(_ operation: Operation, _ purpose: Operation.Purpose, _ context: inout NodeContext) {
         var newest = operation.newest?.cell
+        if newest?.intent != nil, operation.ignoresIntents { newest?.intent = nil }
         if case .deliver(let kept) = operation.goal, kept.version > newest?.version ?? .zero {
-            if let intent = newest?.intent, !TransactionMutation.hintIgnoresIntent.isOn {
-                // Unlike an overwrite, the hint may be older than the planned cell. Its delivery is repeated later.
-                context.inspect(intent, on: operation.key)
-                return giveUpWaiting(operation, &context)
-            }
+            // Unlike an overwrite, the hint may be older than a planned cell.
+            if waitForMigration(operation, at: newest, &context) { return }
             newest = kept
         }
-        if TransactionMutation.repairDropsIntent.isOn, operation.goal.newestKnown != nil { newest?.intent = nil }
         if let newest, let expiry = context.steps.endMs(of: newest), expiry > operation.stampMs,
             operation.answeredMs >= expiry
         {
@@ -401,18 +390,8 @@ struct RegisterCoordinator {
 
     /// Compares and proposes under a promised ballot.
     mutating func change(_ operation: Operation, _ newest: Cell?, _ context: inout NodeContext) {
-        if let intent = operation.obstacle(on: newest) { return wait(operation, for: intent, &context) }
-        switch operation.goal {
-        case .write(let change, _): write(operation, change, over: newest, &context)
-        case .hold(let intent, _): hold(operation, intent, over: newest, &context)
-        case .release(let body): release(operation, body, over: newest, &context)
-        default: break
-        }
-    }
-
-    private mutating func write(
-        _ operation: Operation, _ change: RegisterChange, over newest: Cell?, _ context: inout NodeContext
-    ) {
+        guard case .write(let change, _) = operation.goal else { return }
+        if operation.isConditional, waitForMigration(operation, at: newest, &context) { return }
         var compared = newest
         if Mutation.comparesAcceptedBallots.isOn, let accepted = operation.newest {
             compared?.version = accepted.ballot

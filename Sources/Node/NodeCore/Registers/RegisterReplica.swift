@@ -236,7 +236,7 @@ struct RegisterReplica {
         context.ceiling.usedMs = context.nowMs
         let sequence = context.store.apply(.register(key, state))
         context.gate.wrote(key, sequence)
-        context.gatherIfTransactional(key, state, at: sequence)
+        context.gatherIfDecision(key, state, at: sequence)
         let isAccepted = if case .accepted = decision.reply { true } else { false }
         report(state, of: key, from: previous, isAccepted: isAccepted, &context)
         return (decision.reply, sequence)
@@ -335,6 +335,6 @@ extension RegisterReplica {
             Statistic.recoveryRangesTotal.item(rebuild.segments.count),
             Statistic.recoveryRangesDone.item(stateLoss == nil ? 0 : UInt64(rebuild.done)),
             Statistic.rangesRecovering.item(unservedRanges.count),
-        ] + voteGauges(context)
+        ]
     }
 }

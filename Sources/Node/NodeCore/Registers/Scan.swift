@@ -87,9 +87,7 @@ extension RegisterCoordinator {
             guard let newest else { continue }
             bytes += key.bytes.count
             if case .value(let value) = newest.cell.content { bytes += value.count }
-            if newest.cell.intent != nil,
-                newest.cell.content != .tombstone || !TransactionMutation.scanSkipsHeldTombstone.isOn
-            {
+            if newest.cell.intent != nil {
                 toRead.append((key, scanMerge.items.count, .quorum))
                 scanMerge.items.append((key, nil))
             } else if newest.isExpiryInDoubt(atMs: operation.stampMs, context.steps), !set.isQuorum(deleters) {

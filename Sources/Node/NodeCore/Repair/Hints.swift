@@ -20,7 +20,7 @@ extension AntiEntropy {
         if hints.countedTo.map({ !$0.lexicographicallyPrecedes(hint.place.bytes) }) ?? true {
             hints.targets[index].add(hint)
         }
-        return context.store.apply(
+        return context.applyDeferred(
             .register(hint.place, RegisterState(promised: .zero, accepted: hint.accepted)))
     }
 

@@ -6,6 +6,7 @@ package enum VitalKeys {
     package static func all(ring: [UInt8]?) -> [Key] {
         let epoch = ring.flatMap { Ring(encoded: $0) }?.epoch.rawValue ?? 0
         return [MarkLedger.key] + (epoch - min(epoch, 2)...epoch + 1).map { RingRegister.key(Epoch($0)) }
+            + (0..<CoreLimits.Transactions().storedVotesMax).map(StoredVote.key)
     }
 }
 
@@ -19,6 +20,8 @@ extension RegisterReplica {
             if key == MarkLedger.key {
                 // Any entry makes `RollbackDetector` store its marks again, and this one is due after damage anyway.
                 _ = context.store.apply(ScrubRecord().entry)
+            } else if let number = StoredVote.number(of: key) {
+                restoreVote(number, &context)
             } else if Mutation.lostKeyIsForgotten.isOn {
                 _ = context.store.apply(.forget(key))
             } else if damaged.count < limits.damagedRegistersMax {

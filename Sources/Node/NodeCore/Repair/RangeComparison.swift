@@ -323,7 +323,8 @@ struct AntiEntropy {
             return true
         }
         if section.isFirstLook {
-            context.inspectOverdueIntents(in: page)
+            context.removeIntents(in: page)
+            context.reviewDecisions(in: page)
             for item in page.items where context.isDroppable(item.state) {
                 guard let ballot = item.state.accepted?.ballot else { continue }
                 comparison.droppable.append(

@@ -40,7 +40,7 @@ extension RegisterState {
 
 extension AcceptedCell {
     func isDead(beforeMs: UInt64) -> Bool {
-        guard ballot.time.milliseconds < beforeMs, cell.intent == nil || TransactionMutation.collectorDropsIntent.isOn
+        guard ballot.time.milliseconds < beforeMs, cell.intent == nil
         else { return false }
         return switch cell.content {
         case .tombstone: true

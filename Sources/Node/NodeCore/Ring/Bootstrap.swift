@@ -149,7 +149,10 @@ extension RingManager {
     /// An initial member has voted, or knows the ring.
     mutating func receive(_ vote: BootstrapVote, from node: NodeID, _ context: inout NodeContext) {
         guard context.ring == nil else { return }
-        if let ring = vote.ring { return ring.members.isEmpty ? () : install(ring, &context) }
+        if let ring = vote.ring {
+            guard !ring.members.isEmpty else { return }
+            return vote.agreed ? found(ring, &context) : install(ring, &context)
+        }
         guard let proposal = bootstrap.proposal, proposal.members.contains(where: { $0.id == node }) else { return }
         guard vote.agreed else {
             return context.note(
@@ -161,11 +164,17 @@ extension RingManager {
         formIfUnanimous(&context)
     }
 
+    /// Installs the ring of a new cluster, in which no earlier release has left anything.
+    private mutating func found(_ ring: Ring, _ context: inout NodeContext) {
+        context.markSlotsFinished()
+        install(ring, &context)
+    }
+
     private mutating func formIfUnanimous(_ context: inout NodeContext) {
         guard context.ring == nil, bootstrap.votedAt <= context.gate.durable, let proposal = bootstrap.proposal,
             proposal.members.allSatisfy({ bootstrap.votes.contains($0.id) })
         else { return }
-        install(proposal, &context)
+        found(proposal, &context)
         for member in proposal.members where member.id != context.identity.id {
             context.send(.bootstrapVote(BootstrapVote(agreed: true, ring: proposal)), to: member.id)
         }

@@ -108,9 +108,8 @@ extension RegisterReplica {
         let segments = ring.segments
         let fact = context.store.fact(.transfer).flatMap { TransferFact($0) }
         if let next = ring.next {
-            let usesVotes = context.limits.transactions.usesVotes
             fresh.segments = segments.filter {
-                $0.isCopied(by: context.identity.id, ring.layout, next, usesVotes: usesVotes)
+                $0.isCopied(by: context.identity.id, ring.layout, next)
             }
             let resumed = fact.flatMap { $0.epoch == ring.epoch ? $0 : nil }
             fresh.done = min(Int(resumed?.done ?? 0), fresh.segments.count)
@@ -384,7 +383,6 @@ extension RegisterReplica {
             if !Mutation.copyWithoutPromises.isOn { state.promised = max(own.promised, copy.promised) }
             if let accepted = copy.accepted, accepted.ballot > own.accepted?.ballot ?? .zero {
                 state.accepted = accepted
-                if TransactionMutation.transferDropsIntent.isOn { state.accepted?.cell.intent = nil }
                 state.promised = max(state.promised, accepted.ballot)
             }
             context.counters[.transferKeys] += 1

@@ -22,7 +22,7 @@ struct RingManager {
     init(_ context: inout NodeContext) {
         limits = context.limits.ring
         if let ring = context.ring {
-            transition = RingTransition(ring, usesVotes: context.limits.transactions.usesVotes)
+            transition = RingTransition(ring)
             context.outputs.append(.ring(ring))
         } else if context.store.fact(.ring) != nil {
             bootstrap.isBarred = true
@@ -89,7 +89,7 @@ struct RingManager {
     mutating func install(_ ring: Ring, _ context: inout NodeContext) {
         let previous = context.ring
         context.install(ring)
-        transition = RingTransition(ring, usesVotes: context.limits.transactions.usesVotes)
+        transition = RingTransition(ring)
         describe(ring, after: previous, &context)
         if let previous { forgetRingRegisters(from: previous.epoch, to: ring.epoch, context) }
     }

@@ -222,10 +222,10 @@ struct RingTransition {
     init() {}
 
     /// The change that a ring is in, if any.
-    init(_ ring: Ring, usesVotes: Bool) {
+    init(_ ring: Ring) {
         guard let next = ring.next else { return }
         for segment in ring.segments {
-            for node in segment.next ?? [] where segment.isCopied(by: node, ring.layout, next, usesVotes: usesVotes) {
+            for node in segment.next ?? [] where segment.isCopied(by: node, ring.layout, next) {
                 copiers.insert(node)
             }
         }
@@ -233,6 +233,14 @@ struct RingTransition {
 }
 
 extension Ring.Segment {
+    /// Whether a node copies this range. Even a set that only shrinks needs one copier, which settles its transactions.
+    package func isCopied(by node: NodeID, _ old: RingLayout, _ new: RingLayout) -> Bool {
+        guard let next, next.first == node, next.sorted() != replicas.sorted(),
+            !next.contains(where: { mustCopy($0, old, new) })
+        else { return mustCopy(node, old, new) }
+        return true
+    }
+
     /// Whether a node has to copy this range before the new set decides alone: it had no copy, or too few of the new set
     /// would certainly have what a majority of the old one took. A majority of them must, not only one in each majority: the
     /// next change counts on it again.

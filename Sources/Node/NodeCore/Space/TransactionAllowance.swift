@@ -16,12 +16,8 @@ struct TransactionAllowance {
             context.readOnlyRefusal(of: key) != nil
         else { return false }
         var growth = (new.accepted?.cell.contentBytes ?? 0) - (old.accepted?.cell.contentBytes ?? 0)
-        if old.accepted == nil, new.accepted == nil || family != .outcome {
-            growth += SpaceTally.rowBytes + key.bytes.count
-        }
-        // The promise on its outcome's key has admitted the transaction. To refuse a later step would leave it in doubt.
-        let isAdmitted = family == .outcome && isHeld || family == .slot && Self.storesNoData(new)
-        guard growth <= 0 || growthBytes + growth <= growthBytesMax || isAdmitted else { return false }
+        if old.accepted == nil { growth += SpaceTally.rowBytes + key.bytes.count }
+        guard growth <= 0 || growthBytes + growth <= growthBytesMax else { return false }
         growthBytes = max(0, growthBytes + growth)
         return true
     }
@@ -41,14 +37,6 @@ struct TransactionAllowance {
 
     /// Restores the whole allowance, once the disk has room.
     mutating func reset() { growthBytes = 0 }
-
-    private static func storesNoData(_ slot: RegisterState) -> Bool {
-        guard let plan = (try? TransactionSlot(slot.accepted?.cell))?.plan else { return false }
-        return plan.publishes.isEmpty
-            && plan.releases.allSatisfy { release in
-                release.planned?.contentBytes ?? 0 == 0 || [.outcome, .queue].contains(SystemKeys(release.key))
-            }
-    }
 }
 
 extension Transact {

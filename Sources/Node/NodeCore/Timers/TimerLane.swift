@@ -73,7 +73,7 @@ struct TimerLane {
     /// By the monotonic clock.
     private var pausedUntilMs: UInt64 = 0
     private var pageKeys = 0
-    private var (free, held) = (Stall(), Stall())
+    private var stall = Stall()
     private var isTakingOver = false
     private var hasBacklog = false
     private var failures: UInt64 = 0
@@ -175,7 +175,7 @@ struct TimerLane {
         let isOutage = failure?.code == .noQuorum && context.mayBePartlyDown
         halvings = failure == nil || isOutage ? max(halvings - 1, 0) : min(halvings + 1, 6)
         if hadConflict || failure != nil {
-            (isTakingOver, free, held) = (false, Stall(), Stall())
+            (isTakingOver, stall) = (false, Stall())
             // A conflict may only be a cancellation, and many of those must not add up to seconds.
             let extraMsMax = failure == nil ? limits.pauseMs : 2 * context.limits.operationTimeoutMs
             extraPatienceMs = min(2 * extraPatienceMs + limits.pauseMs, extraMsMax)
@@ -193,18 +193,11 @@ struct TimerLane {
     }
 
     private mutating func choose(among entries: [Entry], _ context: NodeContext) -> [Entry] {
-        // A transaction is at work on a held key. If its node has died, the next hold removes the intent.
-        let busy = entries.filter { $0.accepted.cell.intent != nil }
-        let heldMsMax = context.limits.transactions.overdueMs + extraPatienceMs
-        if held.exceedsPatience(busy.first, plusMs: heldMsMax, nowMs: context.nowMs) {
-            return busy
-        }
-        let idle = entries.filter { $0.accepted.cell.intent == nil }
-        let oldest = idle.first { $0.patienceMs > 0 }
+        let oldest = entries.first { $0.patienceMs > 0 }
         func isLate(_ entry: Entry) -> Bool { entry.dueMs + entry.patienceMs <= part.nowMs(context) }
-        let isStalled = free.exceedsPatience(oldest, plusMs: extraPatienceMs, nowMs: context.nowMs)
+        let isStalled = stall.exceedsPatience(oldest, plusMs: extraPatienceMs, nowMs: context.nowMs)
         isTakingOver = (isStalled || isTakingOver) && oldest.map(isLate) == true && !TimerMutation.noTimerTakeover.isOn
-        return idle.filter { $0.patienceMs == 0 || isTakingOver && isLate($0) }
+        return entries.filter { $0.patienceMs == 0 || isTakingOver && isLate($0) }
     }
 
     /// The available replicas that precede this node; nil if it is no replica. The order depends only on the lane, which keeps

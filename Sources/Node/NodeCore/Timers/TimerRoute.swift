@@ -15,7 +15,7 @@ struct TimerRoute: Hashable, Comparable {
 extension NodeContext {
     /// The node that is to fire a timer. One that cannot succeed still stays out of this node's transaction, which it would fail.
     func coordinator(of timer: DueTimer, in partition: PartitionID, ledBy primary: NodeID) -> NodeID {
-        let keys = timer.keys + [PartitionConfiguration.key(partition), DeferredKeys.barrier(of: partition)]
+        let keys = timer.keys + [PartitionConfiguration.key(partition)]
         return detour(to: keys, and: primary) ?? detour(to: timer.keys) ?? identity.id
     }
 

@@ -1,12 +1,12 @@
 import JSON
 import Wire
 
-/// A key as a hold or a quorum read found it.
+/// A key as an attempt has found it.
 struct FoundCell {
     var cell = Cell.neverWritten
     /// When the cell expires, after the steps of the time.
     var endMs: UInt64?
-    /// Of a hold, this becomes the version of the key's next cell.
+    /// The ballot that it was accepted under. For an evaluation, the version of the key's next cell.
     var ballot = Ballot.zero
     /// The time by which expiry is judged, in milliseconds since 1970.
     var stampMs: UInt64 = 0
@@ -25,13 +25,11 @@ struct FoundCell {
         }
     }
 
-    /// Whether the key was as `first` shows it during all the time up to this read. `intent` is nil unless the attempt holds it.
-    func confirms(_ first: FoundCell, intent: Intent?, isLock: Bool) -> Bool {
-        if (intent == nil ? TransactionMutation.validationSkipsUnheld : .validationSkipsHeld).isOn { return true }
+    /// Whether the key was as `first` shows it during all the time up to this read.
+    func confirms(_ first: FoundCell, isLock: Bool) -> Bool {
         if isLock { return lockToken == first.lockToken }
         return (cell.version == first.cell.version || TransactionMutation.validationIgnoresVersion.isOn)
             && ((value == nil) == (first.value == nil) || TransactionMutation.validationIgnoresExpiry.isOn)
-            && (cell.intent == intent || TransactionMutation.validationIgnoresIntents.isOn)
     }
 }
 
@@ -43,7 +41,7 @@ extension FoundCell {
 }
 
 extension Cell {
-    /// Carries the intent on a key that has no cell.
+    /// Stands for a key that has no cell. Earlier releases stored it to carry an intent.
     static var neverWritten: Cell { Cell(version: .zero, base: nil, content: .tombstone, expiryMs: nil) }
 
     /// The cell as a client may see it, without any trace of an attempt.

@@ -7,7 +7,7 @@ struct GroupEvaluation {
     /// The last cell of each key that changes.
     private(set) var cells: [Key: Cell] = [:]
     /// At most one for each partition.
-    private(set) var publishes: [PublishTagged] = []
+    private(set) var batches: [VotePlan.Batch] = []
 
     /// Throws only for a shared group, whose members then run alone.
     init(_ group: TransactionGroup, found: [Key: FoundCell], attempt: Ballot, outcomeTtlMs: UInt64)
@@ -23,25 +23,25 @@ struct GroupEvaluation {
                 responses.append(.error(ErrorMessage(code: .contended, detail: "the request has passed its deadline")))
                 continue
             }
-            for key in member.keysToHold {
+            for key in member.turnKeys {
                 present[key]?.ballot = try found[key]?.version(beforeLast: group.members.count - 1 - index) ?? .zero
             }
             let changed = evaluate(member, on: present, attempt: attempt, outcomeTtlMs: outcomeTtlMs)
-            for key in member.keysToHold {
+            for key in member.turnKeys {
                 guard var cell = changed[key] else { continue }
-                // A release applies the last cell to the stored one.
-                if !TransactionMutation.groupBasesOnMember.isOn { cell.base = found[key]?.cell.version }
+                // Only the last cell is stored, so no replica ever has an earlier member's version.
+                cell.base = found[key]?.cell.version
                 cells[key] = cell
                 guard !TransactionMutation.memberMissesEarlierWrites.isOn else { continue }
                 present[key]?.cell = cell
                 present[key]?.endMs = cell.expiryMs
             }
         }
-        let parts = exchange(&publishes, with: [])
+        let parts = exchange(&batches, with: [])
         for partition in group.partitions { try join(parts.filter { $0.partition == partition }) }
     }
 
-    var hasEffects: Bool { !cells.isEmpty || !publishes.isEmpty }
+    var hasEffects: Bool { !cells.isEmpty || !batches.isEmpty }
 
     /// Appends a member's response and batches, and returns its cells.
     private mutating func evaluate(
@@ -50,15 +50,15 @@ struct GroupEvaluation {
         if let idempotency = member.body.idempotency, let stored = present[idempotency.key]?.value,
             !TransactionMutation.memberIgnoresOutcome.isOn
         {
-            responses.append(StoredOutcome.replay(stored, digest: idempotency.digest, isPending: false))
+            responses.append(StoredOutcome.replay(stored, digest: idempotency.digest))
             return [:]
         }
         do throws(TransactionError) {
             let evaluation = try TransactionEvaluation(
-                member.body, found: present, attempt: attempt, watermarks: member.watermarks, outcomeTtlMs: outcomeTtlMs
+                member.body, found: present, attempt: attempt, outcomeTtlMs: outcomeTtlMs
             )
             responses.append(.transacted(evaluation.response))
-            publishes += evaluation.publishes
+            batches += evaluation.batches
             return evaluation.cells
         } catch {
             responses.append(.error(error.message))
@@ -67,9 +67,9 @@ struct GroupEvaluation {
     }
 
     /// Appends one batch with the records of a partition's parts, which all have the attempt's tag.
-    private mutating func join(_ parts: [PublishTagged]) throws(TransactionError) {
+    private mutating func join(_ parts: [VotePlan.Batch]) throws(TransactionError) {
         guard parts.count > 1, let first = parts.first else {
-            publishes += parts
+            batches += parts
             return
         }
         do throws(WireError) {
@@ -77,14 +77,14 @@ struct GroupEvaluation {
             for part in parts { records += try part.batch.records() }
             if TransactionMutation.groupReordersRecords.isOn { records.reverse() }
             let batch = try RecordBatch(records: records).renumbered(producerID: 0, sequence: first.batch.sequence)
-            publishes.append(PublishTagged(partition: first.partition, from: first.from, batch: batch))
+            batches.append(VotePlan.Batch(partition: first.partition, batch: batch))
         } catch { throw TransactionError(.transactionTooLarge, "the records do not fit one batch: \(error)") }
     }
 }
 
 extension FoundCell {
     /// The version for the member that has `count` members after it. Versions rise from member to member, and lie between the stored
-    /// version and the hold's ballot, where no other write can take effect.
+    /// version and the attempt's id, where no other write can take effect.
     ///
     /// A ballot counts as one number of 128 bits here. Node ids are odd, so an odd distance yields no node's ballot.
     fileprivate func version(beforeLast count: Int) throws(TransactionError) -> Ballot {

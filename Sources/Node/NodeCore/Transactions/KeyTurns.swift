@@ -1,8 +1,8 @@
 import DequeModule
 import Wire
 
-/// Lets the requests of one coordinator take turns on the keys that they would hold. A request waits here without a slot or an intent,
-/// so a hot key neither uses up the slots nor blocks the other keys of its transactions.
+/// Lets the requests of one coordinator take turns on the keys that they would lock. A request waits here without a vote,
+/// so a hot key does not block the other keys of its transactions.
 struct KeyTurns {
     private struct Waiter {
         let request: UInt64

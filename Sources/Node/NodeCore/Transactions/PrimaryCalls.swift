@@ -14,31 +14,21 @@ struct PrimaryCalls {
     private var primaries: [PartitionID: (node: NodeID, key: Key)] = [:]
     /// When each partition last took a batch from this node, by the monotonic clock.
     private var publishedMs: [PartitionID: UInt64] = [:]
-    /// Until when each partition counts as slow to report its watermark, by the monotonic clock.
-    private var slowUntilMs: [PartitionID: UInt64] = [:]
 
     /// Forgets the partitions that are not advancing. Each costs its next call one read.
     mutating func dropUnused(_ context: NodeContext) {
         let advancing = publishedMs.filter { isAdvancing($0.key, context) }
         (publishedMs, primaries) = (advancing, primaries.filter { advancing[$0.key] != nil })
-        slowUntilMs = slowUntilMs.filter { $0.value > context.nowMs }
     }
 
     /// Whether a partition takes batches, however long each of them waits.
-    func isAdvancing(_ partition: PartitionID, _ context: NodeContext) -> Bool {
+    private func isAdvancing(_ partition: PartitionID, _ context: NodeContext) -> Bool {
         publishedMs[partition].map { context.nowMs < $0 + context.limits.transactions.overdueMs } ?? false
     }
 
-    /// Whether a partition's watermark is likely to come before a transaction's holds, so that these need not wait for it.
-    func isPrompt(_ partition: PartitionID, _ context: NodeContext) -> Bool {
-        primaries[partition].map { context.peers.isAvailable($0.node) } != false
-            && slowUntilMs[partition] ?? 0 <= context.nowMs
-    }
-
-    /// Records that the primaries of these partitions have failed, or responded later than an attempt's holds.
-    mutating func recordDelay(of partitions: [PartitionID], _ context: NodeContext) {
-        if slowUntilMs.count >= Self.partitionsMax { slowUntilMs = [:] }
-        for partition in partitions { slowUntilMs[partition] = context.nowMs + 5 * context.limits.operationTimeoutMs }
+    /// Whether a transaction may commit without asking the partition's primary first.
+    func isProven(_ partition: PartitionID, _ context: NodeContext) -> Bool {
+        isAdvancing(partition, context) && primaries[partition].map { context.peers.isAvailable($0.node) } == true
     }
 
     func send(_ call: Call, _ context: inout NodeContext) {
@@ -49,7 +39,7 @@ struct PrimaryCalls {
     }
 
     /// The primary refuses a node this question while it would refuse a publish.
-    func askWatermark(of partition: PartitionID, for requester: Requester, _ context: inout NodeContext) {
+    func askHealth(of partition: PartitionID, for requester: Requester, _ context: inout NodeContext) {
         let message = Message.offsetRequest(OffsetRequest(partition: partition, query: .latest))
         send(Call(partition: partition, message: message, requester: requester), &context)
     }
@@ -72,10 +62,7 @@ struct PrimaryCalls {
     }
 
     mutating func finish(_ call: Call, _ result: OperationResult, _ context: inout NodeContext) {
-        if result.response == nil {
-            primaries[call.partition] = nil
-            recordDelay(of: [call.partition], context)
-        }
+        if result.response == nil { (primaries[call.partition], publishedMs[call.partition]) = (nil, nil) }
         if result.response != nil, call.message.type == .publishTagged {
             if publishedMs.count >= Self.partitionsMax { publishedMs = [:] }
             publishedMs[call.partition] = context.nowMs

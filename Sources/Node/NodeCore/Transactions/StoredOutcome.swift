@@ -18,7 +18,7 @@ package struct StoredOutcome: Hashable, Sendable {
 
 extension StoredOutcome {
     /// The response to a request whose idempotency key has this value.
-    static func replay(_ stored: [UInt8], digest: UInt64, isPending: Bool) -> Message {
+    static func replay(_ stored: [UInt8], digest: UInt64) -> Message {
         do throws(WireError) {
             let outcome = try StoredOutcome(stored)
             guard outcome.digest == digest else {
@@ -26,7 +26,7 @@ extension StoredOutcome {
                 return .error(ErrorMessage(code: .idempotencyKeyReused, detail: detail))
             }
             var response = outcome.response
-            (response.isReplayed, response.isPending) = (true, isPending && response.failures.isEmpty)
+            response.isReplayed = true
             return .transacted(response)
         } catch { return .error(ErrorMessage(code: .internalError, detail: "\(error)")) }
     }

@@ -6,13 +6,12 @@ struct TransactionEvaluation {
     private(set) var response = Transacted()
     /// The next cell of each key that changes.
     private(set) var cells: [Key: Cell] = [:]
-    private(set) var publishes: [PublishTagged] = []
+    private(set) var batches: [VotePlan.Batch] = []
 
     private let found: [Key: FoundCell]
     private let attempt: Ballot
 
-    /// `watermarks` has one offset for each batch.
-    init(_ request: Transact, found: [Key: FoundCell], attempt: Ballot, watermarks: [Offset], outcomeTtlMs: UInt64)
+    init(_ request: Transact, found: [Key: FoundCell], attempt: Ballot, outcomeTtlMs: UInt64)
         throws(TransactionError)
     {
         self.found = found
@@ -26,7 +25,7 @@ struct TransactionEvaluation {
         for (index, write) in request.writes.enumerated() { plan(write, at: index) }
         try plan(request.acks)
         if response.failures.isEmpty {
-            for (entry, from) in zip(request.batches, watermarks) { try plan(entry, from: from) }
+            for entry in request.batches { try plan(entry) }
             for part in request.parts { try plan(part, ttlMs: outcomeTtlMs) }
         } else {
             (cells, response.writes) = ([:], [])
@@ -43,14 +42,13 @@ struct TransactionEvaluation {
         response.failures.append(Transacted.Failure(reason: reason, index: UInt16(index)))
     }
 
-    /// The hold's ballot is above every earlier version and below every overwrite that may follow. Even a blind write has a base,
+    /// The attempt's id is above every earlier version and below every overwrite that may follow. Even a blind write has a base,
     /// because `Resolution` assumes that a cell without one has read nothing.
     @discardableResult
     private mutating func plan(_ key: Key, _ content: Cell.Content, expiryMs: UInt64?) -> Ballot {
         let held = self[key]
-        let version = TransactionMutation.plannedVersionIsAttempt.isOn ? attempt : held.ballot
-        cells[key] = Cell(version: version, base: held.cell.version, content: content, expiryMs: expiryMs)
-        return version
+        cells[key] = Cell(version: held.ballot, base: held.cell.version, content: content, expiryMs: expiryMs)
+        return held.ballot
     }
 
     private mutating func plan(_ write: Transact.Write, at index: Int) {
@@ -112,7 +110,7 @@ struct TransactionEvaluation {
         }
     }
 
-    private mutating func plan(_ entry: Transact.Batch, from: Offset) throws(TransactionError) {
+    private mutating func plan(_ entry: Transact.Batch) throws(TransactionError) {
         var batch = entry.batch
         do throws(WireError) {
             if !entry.versions.isEmpty {
@@ -127,8 +125,7 @@ struct TransactionEvaluation {
         } catch { throw TransactionError(.transactionTooLarge, "a record has no room for its version: \(error)") }
         // The tag is never 0, which the batches of producers without numbers have.
         let tag = XXH64.hash(Array(attempt.description.utf8)) >> 1 | 1
-        publishes.append(
-            PublishTagged(partition: entry.partition, from: from, batch: batch.renumbered(producerID: 0, sequence: tag))
-        )
+        batches.append(
+            VotePlan.Batch(partition: entry.partition, batch: batch.renumbered(producerID: 0, sequence: tag)))
     }
 }

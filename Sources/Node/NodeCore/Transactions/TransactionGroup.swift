@@ -2,13 +2,13 @@ import Wire
 
 /// The requests that share one attempt, in the order in which they take effect.
 struct TransactionGroup {
-    /// A shared attempt stays within these bounds, so that its plan fits a slot and its rounds end well before it is overdue.
+    /// A shared attempt stays within these bounds, so that its plan fits a vote and its rounds end well before it is overdue.
     private static let keysMax = 2 * WireLimits.transactionKeysMax
     private static let bytesMax = WireLimits.valueBytesMax / 4
 
     private(set) var members: [TransactionRequest]
     private(set) var keys: TransactionKeys
-    private(set) var keysToHold: [Key]
+    private(set) var turnKeys: [Key]
     private(set) var partitions: [PartitionID]
     private var records: Int
     private var bytes: Int
@@ -16,7 +16,7 @@ struct TransactionGroup {
     init(_ first: TransactionRequest) {
         members = [first]
         keys = first.keys
-        keysToHold = first.keysToHold
+        turnKeys = first.turnKeys
         partitions = first.body.batches.map(\.partition)
         records = first.body.recordCount
         bytes = first.body.effectBytes
@@ -25,29 +25,19 @@ struct TransactionGroup {
     var first: TransactionRequest { members[0] }
     var isShared: Bool { members.count > 1 }
 
-    /// The keys that are not held, and those that a member uses together with another. Outcomes do not count: nothing overwrites them.
-    var keysToValidate: [Key] {
-        var alone = Set(keysToHold)
-        for member in members {
-            let own = member.keys.all.filter { SystemKeys($0) != .outcome }
-            if own.count > 1 { alone.subtract(own) }
-        }
-        return keys.all.filter { !alone.contains($0) }
-    }
-
     /// Adds a member, or returns false if it does not fit.
     mutating func add(_ request: TransactionRequest) -> Bool {
         let body = request.body
         let targets = body.batches.map(\.partition).filter { !partitions.contains($0) }
-        guard !request.runsAlone, request.watermarksLeft == 0, keys.all.count + request.keys.all.count <= Self.keysMax,
+        guard !request.runsAlone, keys.all.count + request.keys.all.count <= Self.keysMax,
             bytes + body.effectBytes <= Self.bytesMax,
             records + body.recordCount <= WireLimits.transactionRecordsMax,
             partitions.count + targets.count <= WireLimits.transactionPartitionsMax,
             // A retry must not learn its outcome before the records of the first try are published.
-            !request.keysToHold.contains(where: { SystemKeys($0) == .outcome && keys[$0] != nil })
+            !request.turnKeys.contains(where: { SystemKeys($0) == .outcome && keys[$0] != nil })
         else { return false }
         members.append(request)
-        keysToHold += request.keysToHold.filter { keys[$0] == nil || !keysToHold.contains($0) }
+        turnKeys += request.turnKeys.filter { keys[$0] == nil || !turnKeys.contains($0) }
         keys.formUnion(request.keys)
         partitions += targets
         records += body.recordCount

@@ -6,7 +6,7 @@ struct TransactionKeys {
     enum Use {
         case written
         case read
-        /// A lock is never held, because its renewals must not wait.
+        /// Only the token of a lock counts, so a renewal does not disturb a request without effects.
         case lock
     }
 
@@ -74,7 +74,7 @@ struct TransactionKeys {
         all.append(key)
     }
 
-    /// A batch that its primary would refuse must not be committed, or its keys would stay held for ever.
+    /// A batch that its primary would refuse must not be committed, or its votes would stay for ever.
     private static func checkBatches(of request: Transact) throws(TransactionError) {
         let batches = request.batches
         try TransactionError.limit(

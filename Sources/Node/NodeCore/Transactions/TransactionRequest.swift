@@ -3,18 +3,17 @@ import Wire
 /// A client's transaction at its coordinator, from its arrival to its response.
 final class TransactionRequest {
     enum Phase {
-        /// It holds nothing yet, so a partition that is down blocks no key.
-        case awaitingWatermarks
+        /// It locks nothing yet, so a partition that is down blocks no key.
+        case awaitingPrimaries
         case awaitingTurn
-        case awaitingSlot
         case attempting
         case pausing(untilMs: UInt64)
         /// It cannot run at this node, and is refused unless its idempotency key has an outcome.
         case refusing(ErrorMessage)
         /// It has committed, and the response waits for its records.
         case publishing(Transacted)
-        /// The response is a stored outcome, and these reads tell whether its records are still deferred.
-        case replaying(Transacted, readsLeft: Int)
+        /// The response is a stored outcome, whose replicas tell whether its records are published. Nil while they are being asked.
+        case replaying(Transacted, nextQuestionMs: UInt64?)
     }
 
     let id: UInt64
@@ -25,29 +24,25 @@ final class TransactionRequest {
     let sinceMs: UInt64
     /// Nil once it is answered.
     var replyTo: RequestID?
-    var phase = Phase.awaitingWatermarks
+    var phase = Phase.awaitingPrimaries
     var failures = 0
     var lastFailure: ErrorMessage?
-    var watermarks: [Offset] = []
-    /// The primaries that have yet to report theirs. The request cannot commit before they have.
-    var watermarksLeft = 0
+    /// The primaries that have yet to say that they take records.
+    var primariesLeft = 0
     /// False if its client wants the response right after the commit.
     var waitsForRecords = true
-    var keysToHold: [Key] = []
-    /// Set while an attempt runs. It refers back to this request, so the attempt's end must clear it.
-    var turn: TransactionTurn?
+    /// The keys on which it takes turns with the coordinator's other requests.
+    var turnKeys: [Key] = []
     /// Whether it may have made a shared attempt fail, and therefore shares no other.
     var runsAlone = false
     /// Whether it was refused at its deadline while its group went on. It has no part in the commit.
     var hasLeftGroup = false
-    /// The number of its attempt by votes.
+    /// The number of its attempt.
     var attempt: UInt64 = 0
     /// Whether an attempt has failed on a conflict.
     private(set) var hasMetRival = false
     /// The keys whose copies differed in its last round of votes.
     var staleKeys: [Key] = []
-    /// When a replay asks again whether its records are published.
-    var nextQuestionMs: UInt64 = 0
     var heldBytes = 0
     var hasReadOutcome = false
     /// An earlier outcome of its idempotency key, which replaces any failure.
@@ -64,8 +59,6 @@ final class TransactionRequest {
         startedMs = context.nowMs
         sinceMs = context.wallMs
     }
-
-    var attemptID: TransactionStep.Attempt { TransactionStep.Attempt(request: id, number: failures) }
 
     /// How much of the operation's timeout has passed.
     func sixteenths(_ context: NodeContext) -> UInt64 {
@@ -89,8 +82,7 @@ final class TransactionRequest {
         guard let digest = body.idempotency?.digest, case .read(let found?) = result,
             let stored = context.steps.value(of: found.cell, atMs: stampMs)
         else { return }
-        replay = StoredOutcome.replay(
-            stored, digest: digest, isPending: found.cell.intent != nil && !body.batches.isEmpty)
+        replay = StoredOutcome.replay(stored, digest: digest)
     }
 
     enum FailureAction {
@@ -120,7 +112,11 @@ final class TransactionRequest {
             return .refuse(lastFailure ?? error)
         }
         context.counters[.transactionRetries] += 1
-        let boundMs = min(context.limits.coordinator.retryPauseMaxMs, 2 << UInt64(min(failures, 10)))
+        // A refused request has claimed a turn, which must not end during its pause.
+        let pauseMsMax =
+            error.code == .contended
+            ? context.limits.transactions.patienceMs / 2 : context.limits.coordinator.retryPauseMaxMs
+        let boundMs = min(pauseMsMax, 2 << UInt64(min(failures, 10)))
         phase = .pausing(untilMs: context.nowMs + context.random.next() % max(boundMs, 1))
         return failures == 1 && error.code == .contended && sixteenths(context) < 12 ? .retryNow : .pause
     }
@@ -161,19 +157,5 @@ extension NodeContext {
             refuseAsOverloaded(channel, id, "\(identity.name) has no room for more transactions of this client")
         }
         return hasRoom
-    }
-}
-
-/// The attempt that runs for one or more requests. Its steps carry the id of the first.
-final class TransactionTurn {
-    var attempt: TransactionAttempt
-    let startedMs: UInt64
-    /// The releases of earlier transactions that the attempt's holds carry.
-    var carried: [KeyStreaks.KeptRelease]
-
-    init(_ attempt: TransactionAttempt, carrying carried: [KeyStreaks.KeptRelease], atMs nowMs: UInt64) {
-        startedMs = nowMs
-        self.attempt = attempt
-        self.carried = carried
     }
 }

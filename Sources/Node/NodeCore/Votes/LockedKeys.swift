@@ -5,7 +5,7 @@ extension RegisterReplica {
     /// Returns true after parking or refusing a request for a locked key.
     mutating func holdIfLocked(_ message: Message, _ step: () -> ParkedStep, _ context: inout NodeContext) -> Bool {
         guard let key = message.registerKey, let vote = lock(blocking: message, on: key) else {
-            if case .accept(let accept) = message { context.voteTurns.endTurn(usedBy: accept) }
+            if case .accept(let accept) = message { updateTurn(after: accept, &context) }
             return false
         }
         if vote.isOverdue(context) || !voter.table.park(step(), on: key, limits: context.limits.loads) {
@@ -13,6 +13,18 @@ extension RegisterReplica {
             context.respond(to: step(), .error(ErrorMessage(code: .noQuorum, detail: detail)))
         }
         return true
+    }
+
+    /// A comparison that a transaction has just spoiled gets a turn for its retry. So does a change that one has overtaken, whose
+    /// coordinator can tell its outcome only until the next transaction commits.
+    private func updateTurn(after accept: Accept, _ context: inout NodeContext) {
+        let (key, turnMs) = (accept.key, context.limits.transactions.patienceMs)
+        if accept.isChange, accept.cell.base != nil, voter.table.writes(key, after: accept.ballot) {
+            return context.voteTurns.grantToPlainWriter(key, untilMs: context.nowMs + turnMs)
+        }
+        context.voteTurns.endTurn(usedBy: accept)
+        guard !accept.isChange, accept.next != nil, voter.table.mentions(key) else { return }
+        context.voteTurns.claimForPlainWriter(key, forMs: turnMs, nowMs: context.nowMs)
     }
 
     /// Wakes the requests that wait for a vote. A conditional write needs two rounds, so it also gets a turn.
@@ -31,7 +43,7 @@ extension RegisterReplica {
         else { return page }
         func precedes(_ a: Key, _ b: Key) -> Bool { isDescending ? b < a : a < b }
         let locks = voter.table.locks(under: prefix).filter { key, _ in
-            (prefix.first == 0 || !key.isSystem) && (after.isEmpty || precedes(Key(after), key))
+            (after.isEmpty || precedes(Key(after), key))
                 && !(page.hasMore && last.map { precedes($0, key) } ?? true)
         }
         guard !locks.isEmpty else { return page }

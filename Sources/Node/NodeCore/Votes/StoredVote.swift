@@ -13,10 +13,18 @@ package struct StoredVote: Hashable, Sendable {
     /// For each key of the plan, whether this replica has locked it and stores its cell.
     package var owned: [Bool]
 
-    static func key(_ number: Int) -> Key { Key(keyPrefix + String(number).utf8) }
+    /// A vote as a replica stores it.
+    package init(plan: VotePlan, isCopy: Bool, owned: [Bool]) {
+        (self.plan, self.isCopy, self.owned) = (plan, isCopy, owned)
+    }
 
-    static func number(of key: Key) -> Int? {
-        Int(String(decoding: key.bytes.dropFirst(keyPrefix.count), as: UTF8.self))
+    /// The key of a number.
+    package static func key(_ number: Int) -> Key { Key(keyPrefix + String(number).utf8) }
+
+    /// Nil for any other key.
+    package static func number(of key: Key) -> Int? {
+        key.bytes.starts(with: keyPrefix)
+            ? Int(String(decoding: key.bytes.dropFirst(keyPrefix.count), as: UTF8.self)) : nil
     }
 
     /// A version byte, whether it is a copy, the list of owned keys, and the plan.
@@ -29,7 +37,8 @@ package struct StoredVote: Hashable, Sendable {
         return writer.bytes
     }
 
-    var state: RegisterState {
+    /// The register that holds it.
+    package var state: RegisterState {
         let cell = Cell(version: plan.id, base: nil, content: .value(encoded), expiryMs: nil)
         return RegisterState(promised: plan.id, accepted: AcceptedCell(ballot: plan.id, cell: cell))
     }

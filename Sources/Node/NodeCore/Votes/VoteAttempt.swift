@@ -41,6 +41,8 @@ final class VoteAttempt {
     let startedMs: UInt64
     /// Bytes of the values found.
     private(set) var bytes = 0
+    /// After a conflict even a request without effects votes, because its reads could fail for ever.
+    private let mayVote: Bool
     private let number: UInt64
     /// How long its coordinator's last round of votes took, in milliseconds.
     private let roundMs: UInt64
@@ -51,6 +53,9 @@ final class VoteAttempt {
 
     init(of group: TransactionGroup, number: UInt64, roundMs: UInt64, nowMs: UInt64) {
         (self.group, self.number, self.roundMs, startedMs) = (group, number, roundMs, nowMs)
+        mayVote = group.members.contains {
+            $0.body.hasEffects || $0.hasMetRival && $0.keys.all.count > 1 && !TransactionMutation.retryLocksNoReads.isOn
+        }
     }
 
     /// Whether its effects may commit, whatever this node does next.
@@ -61,17 +66,11 @@ final class VoteAttempt {
         }
     }
 
-    /// After a conflict even a request without effects votes, because its reads could fail for ever.
-    private var mayVote: Bool {
-        group.members.contains { $0.body.hasEffects || $0.hasMetRival && $0.keys.all.count > 1 }
-    }
-
     func start(_ context: inout NodeContext) -> End? {
         let stale = VoteMutation.staleKeysNeverRead.isOn ? [] : Set(group.members.flatMap(\.staleKeys))
-        let readsCopies = mayVote
         for key in group.keys.all {
             let isOwn = context.isReplica(of: key)
-            guard readsCopies, !stale.contains(key) else {
+            guard mayVote, !stale.contains(key) else {
                 read(.quorumRead(key), &context)
                 continue
             }
@@ -96,7 +95,7 @@ final class VoteAttempt {
             return collect(FoundCell(accepted, stampMs: stampMs, context.steps), of: key, &context)
         case (.confirming(let responses), .confirmation(let key), .read(let accepted)):
             let second = FoundCell(accepted, stampMs: stampMs, context.steps)
-            guard let first = found[key], second.confirms(first, intent: nil, isLock: group.keys[key] == .lock) else {
+            guard let first = found[key], second.confirms(first, isLock: group.keys[key] == .lock) else {
                 return .failed(
                     ErrorMessage(code: .contended, detail: "other writers keep changing \(key.label)"), key: key)
             }
@@ -132,7 +131,7 @@ final class VoteAttempt {
 
     // MARK: Reads
 
-    private func requester(_ step: Step) -> Requester { .transaction(.vote(.attempt(number, step))) }
+    private func requester(_ step: Step) -> Requester { .transaction(.attempt(number, step)) }
 
     /// The read of one copy waits for a write lock there, so a rival's commit wakes it.
     private func read(_ step: Step, _ context: inout NodeContext) {
@@ -157,7 +156,7 @@ final class VoteAttempt {
                 read(.quorumRead(key), &context)
                 return nil
             }
-            return .answered([StoredOutcome.replay(stored, digest: idempotency.digest, isPending: false)])
+            return .answered([StoredOutcome.replay(stored, digest: idempotency.digest)])
         }
         bytes += cell.cell.contentBytes - (found.updateValue(cell, forKey: key)?.cell.contentBytes ?? 0)
         do throws(TransactionError) {
@@ -200,10 +199,10 @@ final class VoteAttempt {
                 VotePlan.Entry(
                     key: key, expected: ballot, isAlive: found[key]?.value != nil, cell: evaluation.cells[key])
             }
-            let batches = evaluation.publishes.map { publish in
-                var batch = publish.batch
-                (batch.epoch, batch.appendedMs) = (0, id.time.milliseconds)
-                return VotePlan.Batch(partition: publish.partition, batch: batch)
+            let batches = evaluation.batches.map { planned in
+                var planned = planned
+                (planned.batch.epoch, planned.batch.appendedMs) = (0, id.time.milliseconds)
+                return planned
             }
             try requestVotes(
                 on: VotePlan(id: id, epoch: context.epoch, sets: [], keys: entries, batches: batches),
@@ -240,7 +239,7 @@ final class VoteAttempt {
     private func spaceRefusal(of cells: [Key: Cell], _ context: inout NodeContext) -> End? {
         guard !context.space.isAmple else { return nil }
         guard !group.isShared else { return .refused(ErrorMessage(code: .overloaded, detail: "disk space is short")) }
-        return context.outcomeRefusal(of: group.first.body, writing: cells, among: group.keysToHold).map {
+        return context.outcomeRefusal(of: group.first.body, writing: cells, among: group.turnKeys).map {
             .refused($0)
         }
     }

@@ -1,15 +1,7 @@
 import Wire
 
-/// Which step of a transaction by votes an operation's result belongs to.
-enum VoteStep {
-    case attempt(UInt64, VoteAttempt.Step)
-    case settlement(UInt64, VoteSettlement.Step)
-    /// Whether the records of a stored outcome are published.
-    case replay(request: UInt64)
-}
-
 /// Runs clients' transactions by votes, attempt after attempt until their deadline, and settles the attempts that other nodes have
-/// left (docs/internals/votes.md).
+/// left (docs/internals/transactions.md).
 struct VoteCoordinator {
     private typealias Request = TransactionRequest
 
@@ -39,6 +31,7 @@ struct VoteCoordinator {
     /// The requests whose turn has begun, and whose attempts are yet to start.
     private var ready: [UInt64] = []
     private var primaries = PrimaryCalls()
+    private(set) var migration = SlotMigration()
 
     init(limits: CoreLimits.Transactions) { memory = MemoryShare(bytesMax: limits.bytesMax) }
 
@@ -47,6 +40,19 @@ struct VoteCoordinator {
     var isIdle: Bool { requests.isEmpty && attempts.isEmpty && settlements.isEmpty }
 
     var gauges: [NodeStatistics.Item] { [Statistic.transactionsInFlight.item(requests.count)] }
+
+    /// The client's request that waits for a step, for its trace.
+    func client(of step: TransactionStep) -> (channel: ChannelID, request: RequestID)? {
+        let request: Request? =
+            switch step {
+            case .outcome(let id), .health(let id, _), .replay(let id): requests[id]
+            case .attempt(let number, _): attempts[number]?.group.first
+            case .settlement(let number, .publish): publications[number]?.requests.first.flatMap { requests[$0] }
+            default: nil
+            }
+        if case .primary(let call) = step, case .transaction(let asking) = call.requester { return client(of: asking) }
+        return request.flatMap { request in request.replyTo.map { (request.channel, $0) } }
+    }
 
     // MARK: Inputs
 
@@ -57,7 +63,7 @@ struct VoteCoordinator {
         do throws(TransactionError) {
             lastNumber += 1
             let request = try Request(id: lastNumber, body, channel, id, context)
-            (request.waitsForRecords, request.watermarks) = (waitsForRecords, body.batches.map { _ in .max })
+            request.waitsForRecords = waitsForRecords
             requests[request.id] = request
             account(request, foundBytes: 0)
             begin(request, &context)
@@ -69,20 +75,19 @@ struct VoteCoordinator {
         _ step: TransactionStep, _ result: OperationResult, stampMs: UInt64, _ context: inout NodeContext
     ) {
         switch step {
-        case .vote(.attempt(let number, let step)):
+        case .attempt(let number, let step):
             conclude(attempts[number]?.handle(step, result, stampMs: stampMs, &context), of: number, &context)
-        case .vote(.settlement(let number, let step)):
+        case .settlement(let number, let step):
             settlements[number]?.handle(step, result, primaries, &context)
             review(settlement: number, &context)
-        case .vote(.replay(let id)): if let request = requests[id] { continueReplay(of: request, result, &context) }
-        case .watermark(let id, _):
-            guard let request = requests[id.request], request.failures == id.number,
-                case .awaitingWatermarks = request.phase
+        case .replay(let id): if let request = requests[id] { continueReplay(of: request, result, &context) }
+        case .health(let id, let failures):
+            guard let request = requests[id], request.failures == failures, case .awaitingPrimaries = request.phase
             else { break }
-            request.watermarksLeft -= 1
+            request.primariesLeft -= 1
             if let error = result.error {
                 retry(request, after: error, &context)
-            } else if request.watermarksLeft == 0 {
+            } else if request.primariesLeft == 0 {
                 enqueue(request)
             }
         case .outcome(let id):
@@ -91,7 +96,9 @@ struct VoteCoordinator {
             if case .refusing(let error) = request.phase { finish(request, .error(error), &context) }
         case .configuration(let call): primaries.send(call, byConfiguration: result, &context)
         case .primary(let call): primaries.finish(call, result, &context)
-        default: break
+        case .oldDecision(let id): context.askForVotes(on: id, after: result)
+        case .remainingVotes(let id, let isCommit): context.finishDecision(of: id, isCommit: isCommit, after: result)
+        case .migration(let step): migration.handle(step, result, primaries, &context)
         }
         startReady(&context)
     }
@@ -122,6 +129,7 @@ struct VoteCoordinator {
     }
 
     mutating func tick(_ context: inout NodeContext) {
+        migration.tick(&context)
         guard !isIdle else { return }
         for number in settlements.keys.sorted() {
             settlements[number]?.tick(primaries, &context)
@@ -140,21 +148,29 @@ struct VoteCoordinator {
     /// Votes on a key without a majority could not be decided, and would lock the attempt's other keys.
     private mutating func begin(_ request: Request, _ context: inout NodeContext) {
         if let replay = request.replay { return finish(request, replay, &context) }
+        guard context.areSlotsFinished || context.ring == nil || TransactionMutation.transactionPassesSlots.isOn else {
+            let detail =
+                "\(context.identity.name) is finishing the transactions of the earlier release: run 'stormo status'"
+            (request.lastFailure, request.phase) = (
+                ErrorMessage(code: .overloaded, detail: detail), .pausing(untilMs: context.nowMs)
+            )
+            return
+        }
         let partitions = request.body.batches.map(\.partition)
         if context.hasLostPeers, case let keys = request.keys.all + partitions.map(PartitionConfiguration.key),
             let key = keys.first(where: { context.hasLostQuorum(of: $0) })
         {
             let error = ErrorMessage(
                 code: .noQuorum, detail: "\(context.identity.name) reaches too few replicas of \(key.label)")
-            return context.isOutOfReach(key) ? giveUp(request, error, &context) : retry(request, after: error, &context)
+            return context.isOutOfReach(key) && !LinkMutation.coordinatorWaitsAcrossCut.isOn
+                ? giveUp(request, error, &context) : retry(request, after: error, &context)
         }
         let isInDoubt = request.lastFailure.map { $0.code != .contended } ?? false
-        let unproven = partitions.filter {
-            isInDoubt || !primaries.isAdvancing($0, context) || !primaries.isPrompt($0, context)
-        }
-        (request.phase, request.watermarksLeft) = (.awaitingWatermarks, unproven.count)
+        let unproven = partitions.filter { isInDoubt || !primaries.isProven($0, context) }
+        (request.phase, request.primariesLeft) = (.awaitingPrimaries, unproven.count)
         for partition in unproven {
-            primaries.askWatermark(of: partition, for: .transaction(.watermark(request.attemptID, batch: 0)), &context)
+            primaries.askHealth(
+                of: partition, for: .transaction(.health(request: request.id, failures: request.failures)), &context)
         }
         if unproven.isEmpty { enqueue(request) }
     }
@@ -168,9 +184,9 @@ struct VoteCoordinator {
 
     /// After a conflict a request also takes turns on the keys that it only reads.
     private mutating func enqueue(_ request: Request) {
-        request.keysToHold = request.keys.all.filter { request.keys[$0] == .written || request.hasMetRival }
+        request.turnKeys = request.keys.all.filter { request.keys[$0] == .written || request.hasMetRival }
         request.phase = .awaitingTurn
-        if turns.enter(request.id, keys: request.keysToHold) { ready.append(request.id) }
+        if turns.enter(request.id, keys: request.turnKeys) { ready.append(request.id) }
     }
 
     private mutating func endTurn(on keys: [Key]) { ready += turns.leave(keys) }
@@ -183,7 +199,7 @@ struct VoteCoordinator {
             var group = TransactionGroup(request)
             // While space is short, each request is admitted by its own effects.
             if !request.runsAlone, context.space.isAmple {
-                turns.share(request.keysToHold, countMax: context.limits.transactions.groupMembersMax - 1) {
+                turns.share(request.turnKeys, countMax: context.limits.transactions.groupMembersMax - 1) {
                     [requests] in
                     requests[$0].map { group.add($0) } ?? false
                 }
@@ -204,7 +220,7 @@ struct VoteCoordinator {
         if case .decided(let round, let decision, let responses) = end {
             return settle(round, after: decision, responses, of: attempt, number, &context)
         }
-        endTurn(on: group.keysToHold)
+        endTurn(on: group.turnKeys)
         if case .failed(_, let key?) = end { group.isolateUsers(of: key) }
         for (index, request) in group.members.enumerated() {
             switch end {
@@ -222,8 +238,12 @@ struct VoteCoordinator {
         }
     }
 
-    private static let unknownOutcome = ErrorMessage(
-        code: .outcomeUnknown, detail: "the transaction may or may not take effect: its votes were not decided in time")
+    /// Any other code would make the client repeat the request.
+    private static var unknownOutcome: ErrorMessage {
+        ErrorMessage(
+            code: TransactionMutation.unknownCommitRetried.isOn ? .noQuorum : .outcomeUnknown,
+            detail: "the transaction may or may not take effect: its votes were not decided in time")
+    }
 
     private mutating func settle(
         _ round: VoteRound, after decision: VoteDecision?, _ responses: [Message], of attempt: VoteAttempt,
@@ -237,7 +257,7 @@ struct VoteCoordinator {
         lastRoundMs = context.nowMs - round.startedMs
         settlement.begin(after: decision, primaries, &context)
         let turnMs = min(max(limits.turnAfterCommitMs, 2 * (context.nowMs - attempt.startedMs)), limits.overdueMs)
-        var publication = Publication(turn: (group.keysToHold, context.nowMs + turnMs))
+        var publication = Publication(turn: (group.turnKeys, context.nowMs + turnMs))
         var failed: [Request] = []
         for (request, response) in zip(group.members, responses) {
             if request.replyTo == nil {
@@ -316,14 +336,14 @@ struct VoteCoordinator {
         }
         switch request.phase {
         case .pausing(let untilMs) where sixteenths < 12: if context.nowMs >= untilMs { begin(request, &context) }
-        case .replaying(let response, readsLeft: 0) where sixteenths < 15:
-            if context.nowMs >= request.nextQuestionMs { askForRecords(of: request, response, &context) }
+        case .replaying(let response, let nextMs?) where sixteenths < 15:
+            if context.nowMs >= nextMs { askForRecords(of: request, response, &context) }
         case _ where sixteenths < 12: break
-        case .pausing, .awaitingWatermarks, .awaitingSlot:
+        case .pausing, .awaitingPrimaries:
             finish(request, timeout(.noQuorum, "a quorum or a partition's primary did not answer"), &context)
         case .refusing(let error): finish(request, .error(error), &context)
         case .awaitingTurn:
-            turns.withdraw(request.id, keys: request.keysToHold)
+            turns.withdraw(request.id, keys: request.turnKeys)
             finish(request, timeout(.contended, "too many transactions wait for the same keys"), &context)
         case .attempting where attempts[request.attempt]?.hasSentVotes == false:
             guard sixteenths >= 14, !request.hasLeftGroup, let group = attempts[request.attempt]?.group else { break }
@@ -343,21 +363,20 @@ struct VoteCoordinator {
     /// A majority of the outcome's replicas includes one of its voters, which keeps the vote open until the records are published.
     private func askForRecords(of request: Request, _ response: Transacted, _ context: inout NodeContext) {
         guard let key = request.body.idempotency?.key else { return }
-        request.phase = .replaying(response, readsLeft: 1)
+        request.phase = .replaying(response, nextQuestionMs: nil)
         let question = Message.horizonRequest(HorizonRequest(key: key))
         context.start(
             .fanOut(question, context.replicaSet(of: key)), key: key,
-            for: .transaction(.vote(.replay(request: request.id))))
+            for: .transaction(.replay(request: request.id)))
     }
 
     private mutating func continueReplay(of request: Request, _ result: OperationResult, _ context: inout NodeContext) {
         guard case .replaying(var response, _) = request.phase else { return }
-        response.isPending = result.horizons?.contains(where: \.hasOpen) ?? true
+        response.isPending = !context.areSlotsFinished || result.horizons?.contains(where: \.hasOpen) ?? true
         guard response.isPending, request.waitsForRecords else {
             return close(request, .transacted(response), &context)
         }
-        request.phase = .replaying(response, readsLeft: 0)
-        request.nextQuestionMs = context.nowMs + context.limits.transactions.retryPauseMs
+        request.phase = .replaying(response, nextQuestionMs: context.nowMs + context.limits.transactions.retryPauseMs)
     }
 
     // MARK: Memory and responses

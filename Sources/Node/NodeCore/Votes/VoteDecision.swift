@@ -41,3 +41,36 @@ package struct VoteDecision: Hashable, Sendable {
         context.start(.write(change, .quorum), key: Self.key(of: id), for: requester)
     }
 }
+
+/// A decision outlives its votes unfinished if the node that drops the last of them crashes. Repair comes across it later.
+extension NodeContext {
+    /// Reads the old decisions without an expiry. The page has no values.
+    mutating func reviewDecisions(in page: RegisterPage) {
+        for item in page.items where item.key.isSystem && SystemKeys(item.key) == .decision && hasRoomForBackgroundWork
+        {
+            let name = String(decoding: item.key.bytes.dropFirst(SystemKeys.decision.prefix.count), as: UTF8.self)
+            guard let cell = item.state.accepted?.cell, cell.content != .tombstone, cell.expiryMs == nil,
+                let id = Ballot(name),
+                id.time.milliseconds + limits.operationAgeMaxMs < wallMs
+            else { continue }
+            start(.read(.quorum), key: item.key, for: .transaction(.oldDecision(id)))
+        }
+    }
+
+    /// Asks every member for its vote on an attempt with an unfinished decision. One that has none will give none.
+    mutating func askForVotes(on id: Ballot, after result: OperationResult) {
+        guard case .read(let found) = result, let decision = VoteDecision(found?.cell), !decision.isFinished,
+            let nodes = ring?.allMembers.map(\.id)
+        else { return }
+        start(
+            .fanOut(.voteQuery(VoteQuery(id: id)), ReplicaSet(nodes, quorum: nodes.count)),
+            key: VoteDecision.key(of: id),
+            for: .transaction(.remainingVotes(id, isCommit: decision.isCommit)))
+    }
+
+    mutating func finishDecision(of id: Ballot, isCommit: Bool, after result: OperationResult) {
+        guard case .answers(let answers) = result, answers.allSatisfy({ $0 == .voteAnswer(VoteAnswer(outcome: .late)) })
+        else { return }
+        VoteDecision(finishingCommit: isCommit).store(for: id, if: .none, .nobody, &self)
+    }
+}

@@ -1,7 +1,7 @@
 import Wire
 
 /// A rule of votes that builds with `MUTANTS` can break on purpose, to show that the simulator notices it. The groups are the
-/// sections of docs/internals/votes.md.
+/// sections of docs/internals/transactions.md.
 package enum VoteMutation: String, BreakableRule {
     // Plan.
     case planTrustsExpiry, answerUnconfirmed, staleKeysNeverRead

@@ -29,6 +29,9 @@ extension VotePlan {
 }
 
 extension PublishTagged {
+    /// Whether a batch of the log is this one. Compaction keeps the fields that are compared.
+    package func matches(_ stored: RecordBatch) -> Bool { stored.producerID == 0 && stored.sequence == batch.sequence }
+
     /// The time of the attempt's id, in milliseconds since 1970. Its batch is never appended with an earlier one.
     var attemptMs: UInt64? { from == .max ? batch.appendedMs : nil }
 }

@@ -272,7 +272,7 @@ final class VoteSettlement {
     }
 
     private func send(_ step: Step, _ primaries: PrimaryCalls, _ context: inout NodeContext) {
-        let requester = Requester.transaction(.vote(.settlement(number, step)))
+        let requester = Requester.transaction(.settlement(number, step))
         let subject = plan.keys.first?.key ?? SystemKeys.decision.key()
         switch (step, stage) {
         case (.question(let node), _):

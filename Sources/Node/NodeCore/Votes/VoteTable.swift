@@ -70,6 +70,9 @@ struct VoteTable {
     /// In the order of their ids.
     var all: [Vote] { votes.values.sorted { $0.stored.plan.id < $1.stored.plan.id } }
 
+    /// In no order.
+    func overdue(_ context: NodeContext) -> [Vote] { votes.values.filter { $0.isOverdue(context) } }
+
     subscript(id: Ballot) -> Vote? { votes[id] }
 
     // MARK: A vote's life
@@ -128,6 +131,11 @@ struct VoteTable {
     /// Whether a vote, even a committed one, has the key in its plan.
     func mentions(_ key: Key) -> Bool { uses[key] != nil }
 
+    /// Whether a vote with a later id writes the key.
+    func writes(_ key: Key, after ballot: Ballot) -> Bool {
+        uses[key]?.contains { $0.writes && $0.vote.plan.id > ballot } ?? false
+    }
+
     /// Whether a vote writes the key and has an open batch, for one of `batches`' partitions or else for any.
     func hasOpenBatch(after key: Key, among batches: [VotePlan.Batch]? = nil) -> Bool {
         uses[key]?.contains { use in
@@ -147,10 +155,10 @@ struct VoteTable {
         return votes.lazy.filter { $0.value.openPartitions.contains(partition) }.map(\.key).min()
     }
 
-    /// The locked keys that begin with a prefix, in no order, each with one attempt that locks it.
+    /// The locked keys that a scan of a prefix lists, in no order, each with one attempt that locks it.
     func locks(under prefix: [UInt8]) -> [(key: Key, attempt: Ballot)] {
         uses.compactMap { key, uses in
-            key.bytes.starts(with: prefix) ? uses.first(where: \.isLock).map { (key, $0.vote.plan.id) } : nil
+            key.isListed(under: prefix) ? uses.first(where: \.isLock).map { (key, $0.vote.plan.id) } : nil
         }
     }
 
@@ -198,4 +206,9 @@ extension ParkedStep {
         default: false
         }
     }
+}
+
+extension Key {
+    /// Whether a scan of the prefix covers the key. Only a prefix of system keys lists those.
+    func isListed(under prefix: [UInt8]) -> Bool { bytes.starts(with: prefix) && (prefix.first == 0 || !isSystem) }
 }

@@ -1,4 +1,4 @@
-package import Wire
+import Wire
 
 /// The votes' part of a copy, after a change of the ring or a lost disk.
 ///
@@ -30,7 +30,7 @@ struct VoteTransfer {
 extension RegisterReplica {
     /// Begins anew for the ranges that the ring in force has this node copy.
     mutating func beginVoteTransfer(_ context: inout NodeContext) {
-        guard context.limits.transactions.usesVotes, let ring = context.ring else { return }
+        guard let ring = context.ring else { return }
         var fresh = VoteTransfer()
         (fresh.number, fresh.nextMs) = (voter.transfer.number + 1, stateLoss?.quietUntilMs ?? 0)
         for segment in transfer.segments + (stateLoss == nil ? [] : rebuild.segments)
@@ -106,15 +106,5 @@ extension RegisterReplica {
         let copy = store(StoredVote(plan: plan, isCopy: true, owned: plan.keys.map { _ in false }), &context)
         voter.table.markPublished(published, of: copy)
         voter.transfer.lastChange = copy.storedAt
-    }
-}
-
-extension Ring.Segment {
-    /// Whether a node copies this range. With votes, even a set that only shrinks needs one copier, which settles its attempts.
-    package func isCopied(by node: NodeID, _ old: RingLayout, _ new: RingLayout, usesVotes: Bool) -> Bool {
-        guard usesVotes, let next, next.first == node, next.sorted() != replicas.sorted(),
-            !next.contains(where: { mustCopy($0, old, new) })
-        else { return mustCopy(node, old, new) }
-        return true
     }
 }

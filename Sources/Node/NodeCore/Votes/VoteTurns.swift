@@ -8,10 +8,8 @@ struct VoteTurns {
         /// When the transaction began, in milliseconds since 1970.
         let sinceMs: UInt64
         let writes: Bool
-        /// By the monotonic clock, as is the next.
+        /// By the monotonic clock.
         let endMs: UInt64
-        /// A plain writer may not use its turn, so the next one waits until then.
-        let restEndMs: UInt64
 
         var isPlain: Bool { attempt == .zero }
 
@@ -24,8 +22,10 @@ struct VoteTurns {
     private static let claimsMax = 4_096
 
     private var claims: [Key: Claim] = [:]
+    /// A plain writer may not use its turn, so the next one waits until this time.
+    private var restEndsMs: [Key: UInt64] = [:]
 
-    var isEmpty: Bool { claims.isEmpty }
+    var isEmpty: Bool { claims.isEmpty && restEndsMs.isEmpty }
 
     /// Whether a vote has to leave one of its keys to an older rival. A coordinator orders its own transactions itself.
     func isReserved(_ entry: VotePlan.Entry, against request: VoteRequest, nowMs: UInt64) -> Bool {
@@ -49,24 +49,32 @@ struct VoteTurns {
         guard present != nil || claims.count < Self.claimsMax else { return }
         let endMs = nowMs + UInt64(request.turnMs)
         claims[entry.key] = Claim(
-            attempt: request.plan.id, sinceMs: request.sinceMs, writes: entry.cell != nil, endMs: endMs,
-            restEndMs: endMs)
+            attempt: request.plan.id, sinceMs: request.sinceMs, writes: entry.cell != nil, endMs: endMs)
     }
 
     /// Unused turns take at most a fifth of a key's time.
     mutating func claimForPlainWriter(_ key: Key, forMs: UInt64, nowMs: UInt64) {
-        guard claims[key].map({ nowMs >= $0.restEndMs }) ?? (claims.count < Self.claimsMax),
+        guard nowMs >= max(claims[key]?.endMs ?? 0, restEndsMs[key] ?? 0),
+            claims.count + restEndsMs.count < Self.claimsMax,
             !VoteMutation.plainWriterClaimsNoTurn.isOn
         else { return }
-        claims[key] = Claim(
-            attempt: .zero, sinceMs: 0, writes: true, endMs: nowMs + forMs, restEndMs: nowMs + 5 * forMs)
+        grantToPlainWriter(key, untilMs: nowMs + forMs)
+        restEndsMs[key] = nowMs + 5 * forMs
+    }
+
+    /// Replaces any other turn.
+    mutating func grantToPlainWriter(_ key: Key, untilMs: UInt64) {
+        guard claims[key] != nil || claims.count < Self.claimsMax, !VoteMutation.plainWriterClaimsNoTurn.isOn else {
+            return
+        }
+        claims[key] = Claim(attempt: .zero, sinceMs: 0, writes: true, endMs: untilMs)
     }
 
     /// A refused comparison only commits the present cell again, so its turn lasts for the client's retry.
     mutating func endTurn(usedBy accept: Accept) {
-        if accept.cell.version.time == accept.ballot.time, claims[accept.key]?.isPlain == true {
-            claims[accept.key] = nil
-        }
+        guard accept.isChange else { return }
+        restEndsMs[accept.key] = nil
+        if claims[accept.key]?.isPlain == true { claims[accept.key] = nil }
     }
 
     mutating func endTurns(of attempt: Ballot) {
@@ -74,8 +82,14 @@ struct VoteTurns {
     }
 
     mutating func dropEnded(nowMs: UInt64) {
-        if !claims.isEmpty { claims = claims.filter { nowMs < $0.value.restEndMs } }
+        claims = claims.filter { nowMs < $0.value.endMs }
+        restEndsMs = restEndsMs.filter { nowMs < $0.value }
     }
+}
+
+extension Accept {
+    /// False if it only commits a present cell again, as a refused comparison does.
+    var isChange: Bool { cell.version.time == ballot.time }
 }
 
 extension RegisterCoordinator {
@@ -86,8 +100,7 @@ extension RegisterCoordinator {
             context.nowMs < operation.startedMs + limits.overdueMs / 2,
             context.voteTurns.isClaimedByTransaction(operation.key, nowMs: context.nowMs)
         else { return false }
-        suspend(operation, &context)
-        operation.phase = .awaitingRelease(untilMs: context.nowMs + 1)
+        suspend(operation, untilMs: context.nowMs + 1, &context)
         return true
     }
 }

@@ -4,7 +4,6 @@ import Wire
 extension RegisterReplica {
     /// Reads the votes of an earlier run. One that is lost may have decided a transaction, so it counts like the loss of all keys.
     mutating func loadVotes(_ context: inout NodeContext) {
-        guard context.limits.transactions.usesVotes else { return }
         do {
             var after: [UInt8]? = []
             while let cursor = after {
@@ -29,6 +28,12 @@ extension RegisterReplica {
                 _ = context.store.apply(.forget(StoredVote.key(number)))
             }
         }
+    }
+
+    /// Replaces a vote's register that was damaged while this node ran. Its memory has all votes.
+    func restoreVote(_ number: Int, _ context: inout NodeContext) {
+        let (key, vote) = (StoredVote.key(number), voter.table.all.first { $0.number == number })
+        _ = context.store.apply(vote.map { .register(key, $0.stored.state) } ?? .forget(key))
     }
 
     /// An older image of the disk may have votes whose abort is finished. The recovery copies those that still matter.
@@ -77,9 +82,15 @@ extension RegisterReplica {
         return context.nowMs >= dueMs + UInt64(turn) * context.limits.transactions.overdueMs / 5
     }
 
-    func voteGauges(_ context: NodeContext) -> [NodeStatistics.Item] {
-        guard context.limits.transactions.usesVotes else { return [] }
-        let ages = voter.table.all.filter { $0.isOverdue(context) }.map { context.nowMs - $0.sinceMs }
-        return [Statistic.transactionsOverdue.item(ages.count), Statistic.transactionOverdueMs.item(ages.max() ?? 0)]
+    /// Describes the oldest of the votes that stay, for operators.
+    func overdueVotes(_ context: NodeContext) -> [TransactionWaits.Vote] {
+        voter.table.overdue(context).sorted { ($0.sinceMs, $0.plan.id) < ($1.sinceMs, $1.plan.id) }.prefix(64).map {
+            vote in
+            let nodes = Electorate(of: vote.plan.votedKeys + [VoteDecision.key(of: vote.plan.id)], context).nodes
+            return TransactionWaits.Vote(
+                ageMs: context.nowMs - vote.sinceMs, isCommitted: vote.committedMs != nil,
+                keys: vote.committedMs == nil ? vote.ownedEntries.map(\.key) : [], partitions: vote.openPartitions,
+                missing: nodes.filter { !context.peers.isAvailable($0) })
+        }
     }
 }

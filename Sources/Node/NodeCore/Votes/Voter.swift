@@ -15,14 +15,10 @@ struct Voter {
     var isIdle: Bool { table.isEmpty && lazyResponses.isEmpty }
 }
 
-/// This node as a voter (docs/internals/votes.md).
+/// This node as a voter (docs/internals/transactions.md).
 extension RegisterReplica {
     /// Responds to a request about votes, or parks it until its keys are loaded.
     mutating func answerAboutVotes(_ message: Message, _ step: ParkedStep, _ context: inout NodeContext) {
-        guard context.limits.transactions.usesVotes else {
-            let detail = "\(context.identity.name) does not commit transactions by votes"
-            return context.respond(to: step, .error(ErrorMessage(code: .invalid, detail: detail)))
-        }
         guard stateLoss == nil, !context.isAwaitingMarks else { return context.respond(to: step, recovering(&context)) }
         do throws(StoreError) {
             switch message {
@@ -81,6 +77,7 @@ extension RegisterReplica {
         if let refusal { return context.respond(to: step, .voteAnswer(refusal), needing: consideredAt) }
         let vote = store(stored, &context)
         context.ceiling.usedMs = context.nowMs
+        context.syncs.gatherInCrowd(around: vote.storedAt)
         context.respond(
             to: step, .voteAnswer(.init(outcome: .voted)),
             needing: VoteMutation.voteBeforeSync.isOn ? nil : vote.storedAt)

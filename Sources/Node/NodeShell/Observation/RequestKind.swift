@@ -26,7 +26,7 @@ enum RequestKind: String, CaseIterable {
         case .scanRequest: self = .scan
         case .produce: self = .publish
         case .transact: self = .txn
-        case .prepare, .accept, .replicaRead, .replicaScan, .liveScan: self = .replica
+        case .prepare, .accept, .replicaRead, .replicaScan, .liveScan, .voteRequest: self = .replica
         default: return nil
         }
     }
@@ -63,6 +63,7 @@ enum RequestSubject {
         case .liveScan(let request): self = .prefix(request.prefix)
         case .produce(let request): self = .partition(request.partition)
         case .transact(let request): self = (request.writes.first?.key ?? request.reads.first).map(Self.key) ?? .nothing
+        case .voteRequest(let request): self = request.plan.keys.first.map { .key($0.key) } ?? .nothing
         default: self = .nothing
         }
     }

@@ -183,6 +183,7 @@ struct SalvageRun {
         for index in 0..<topic.configuration.partitions {
             let id = PartitionID(topic: topic.id, index: index)
             let log = SurvivingLog(id, among: survivors, quarantined: quarantines.compactMap { $0.logs[id] })
+            if let configuration = configurations[id] { keys.plans.applyHorizon(of: configuration, to: id) }
             var parts = LogParts(
                 firstOffset: log?.firstOffset ?? 0, planned: keys.plans.batches(for: id), writer: writer,
                 progress: progress)

@@ -1,5 +1,6 @@
 import NodeCore
 import NodeStorage
+import Settings
 import Wire
 
 /// Merges the survivors' keys in key order. As in a quorum read, the copy with the highest accepted ballot wins.
@@ -9,7 +10,7 @@ struct SurvivingKeys {
     /// For each survivor, the time of the newest cell read so far, in milliseconds since 1970; 0 before the first.
     private(set) var lastWriteMs: [UInt64]
     /// The transactions that had committed. `forEach` applies their writes.
-    private(set) var plans = CommittedPlans()
+    var plans = CommittedPlans()
     /// Where a survivor's keys could not be read.
     private(set) var warnings: [String] = []
 
@@ -17,19 +18,56 @@ struct SurvivingKeys {
         self.survivors = survivors
         self.coverage = coverage
         lastWriteMs = survivors.map { _ in 0 }
-        var (found, unreadable) = (plans, 0)
+        plans = readPlans()
+    }
+
+    private mutating func readPlans() -> CommittedPlans {
+        var (found, votes, unreadable, guessed) = (plans, FoundVotes(), 0, 0)
+        forEach(prefix: SlotMarker.key.bytes) { _, cell in found = CommittedPlans(marker: try? SlotMarker(cell)) }
         forEach(prefix: TransactionSlot.keyPrefix) { _, cell in
-            do { try found.add(slot: cell) } catch { unreadable += 1 }
+            do { if let slot = try TransactionSlot(cell) { found.add(slot) } } catch { unreadable += 1 }
         }
-        plans = found
+        for survivor in survivors {
+            var cursor = Cursor(survivor, prefix: StoredVote.keyPrefix)
+            while cursor.peek() != nil, let item = cursor.page.popFirst() {
+                do { votes.add(try StoredVote(item.accepted.cell), of: survivor.identity.nodeID) } catch {
+                    unreadable += 1
+                }
+            }
+        }
+        forEach(prefix: SystemKeys.decision.prefix) { votes.add(decision: $1, at: $0) }
+        let committed = votes.committed(in: coverage.ring) { plan, holders in
+            if hasCell(of: plan) { return true }
+            let voters = plan.votedKeys.flatMap { coverage.ring.replicas(of: $0.token) }
+            let haveAllVoted = coverage.nodes.intersection(voters).isSubset(of: holders)
+            // Only a unanimous vote on a fast attempt commits without a decision.
+            if coverage.isComplete(VoteDecision.key(of: plan.id)), plan.isSlow || !haveAllVoted { return false }
+            guessed += 1
+            return haveAllVoted
+        }
+        found.add(committed) { !coverage.isComplete($0) }
         if unreadable > 0 { warnings.append("\(unreadable) transactions are unreadable, and may be saved in part") }
+        if guessed > 0 {
+            warnings.append(
+                "too few nodes are here to tell whether \(Text.counted(UInt64(guessed), "transaction")) had committed: "
+                    + "each is saved as a whole if all of its voters here had agreed")
+        }
+        return found
+    }
+
+    private func hasCell(of plan: VotePlan) -> Bool {
+        plan.keys.contains { entry in
+            guard let version = entry.cell?.version else { return false }
+            return survivors.contains { (try? $0.store.register(entry.key))?.accepted?.cell.version == version }
+        }
     }
 
     /// Calls `body` with the newest cell of each key that begins with `prefix`, tombstones included. An empty prefix leaves out
     /// the system's keys. One page of each survivor is in memory at a time.
     mutating func forEach(prefix: [UInt8], _ body: (Key, Cell) throws -> Void) rethrows {
         var cursors = survivors.map { Cursor($0, prefix: prefix) }
-        while let key = cursors.indices.compactMap({ cursors[$0].peek()?.key }).min() {
+        var voted = plans.votedCells(under: prefix)
+        while let key = voted.nextKey(before: cursors.indices.compactMap({ cursors[$0].peek()?.key }).min()) {
             var newest: AcceptedCell?
             var holders: [NodeID] = []
             for index in cursors.indices where cursors[index].peek()?.key == key {
@@ -38,7 +76,7 @@ struct SurvivingKeys {
                 lastWriteMs[index] = max(lastWriteMs[index], copy.ballot.time.milliseconds)
                 if copy.ballot >= newest?.ballot ?? .zero { newest = copy }
             }
-            if let newest, !coverage.isLeftover(key, heldBy: holders) {
+            if let newest = voted.take(key, or: coverage.isLeftover(key, heldBy: holders) ? nil : newest) {
                 try body(key, plans.finished(newest.cell, of: key))
             }
         }

@@ -19,11 +19,9 @@ struct CutSource: BackupSource {
     /// Finds all logs first, so that an unavailable partition fails the attempt before the keys are read.
     init(_ cut: Cut, in session: PinSession) async throws {
         (self.cut, self.session) = (cut, session)
-        var (plans, registers, revisions) = (plans, registers, revisions)
+        plans = try await readPlans()
+        var (registers, revisions) = (registers, revisions)
         var configurations: [Key: PartitionConfiguration] = [:]
-        try await forEachCell(prefix: TransactionSlot.keyPrefix) { key, cell in
-            do { try plans.add(slot: cell) } catch { throw BackupError.unreadable(key) }
-        }
         try await forEachValue(prefix: TopicRegister.keyPrefix) { key, stored in
             guard let topic = TopicRegister(stored.value) else { throw BackupError.unreadable(key) }
             registers.append(topic)
@@ -41,12 +39,36 @@ struct CutSource: BackupSource {
         let found = try await pipelined(partitions, inFlightMax: Self.lookupsMax) { partition in
             try partition.logs(in: try await session.read(partition.requests))
         }
-        (self.plans, self.registers, self.revisions) = (plans, registers, revisions)
+        (self.registers, self.revisions) = (registers, revisions)
+        for id in partitions.map(\.id) {
+            if let configuration = configurations[PartitionConfiguration.key(id)] {
+                plans.applyHorizon(of: configuration, to: id)
+            }
+        }
         logs = Dictionary(zip(partitions.map(\.id), found)) { first, _ in first }
     }
 
+    private func readPlans() async throws -> CommittedPlans {
+        var plans = CommittedPlans()
+        try await forEachCell(prefix: SlotMarker.key.bytes) { key, cell in
+            do { plans = CommittedPlans(marker: try SlotMarker(cell)) } catch { throw BackupError.unreadable(key) }
+        }
+        try await forEachCell(prefix: TransactionSlot.keyPrefix) { key, cell in
+            do { if let slot = try TransactionSlot(cell) { plans.add(slot) } } catch {
+                throw BackupError.unreadable(key)
+            }
+        }
+        var pages = CutVotes(cut)
+        while let requests = pages.requests { try pages.receive(try await session.read(requests)) }
+        var votes = pages.found
+        guard !votes.isEmpty else { return plans }
+        try await forEachCell(prefix: SystemKeys.decision.prefix) { votes.add(decision: $1, at: $0) }
+        plans.add(votes.committed(in: cut.ring))
+        return plans
+    }
+
     private func forEachCell(prefix: [UInt8], _ body: (Key, Cell) throws -> Void) async throws {
-        var scan = CutScan(cut, prefix: prefix)
+        var scan = CutScan(cut, prefix: prefix, plans: plans)
         while let requests = scan.requests {
             for (key, cell) in try scan.receive(try await session.read(requests)) { try body(key, cell) }
         }

@@ -18,6 +18,12 @@ extension StormoClient {
         return about
     }
 
+    /// The overdue transactions of a node, with their keys.
+    package func transactionWaits(at node: NodeID) async throws(ClientError) -> TransactionWaits {
+        guard case .waits(let waits) = try await observe(.waitsRequest, at: node) else { throw Router.unexpectedAnswer }
+        return waits
+    }
+
     /// The ring and the members as one node sees them.
     package func cluster(seenBy node: NodeID) async throws(ClientError) -> ClusterState {
         guard case .clusterState(let state) = try await observe(.clusterRequest, at: node) else {

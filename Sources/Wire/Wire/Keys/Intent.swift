@@ -1,4 +1,4 @@
-/// The mark of a transaction's attempt on a key that it holds. It is a reference so that it costs other cells one word.
+/// The mark that a transaction of 0.3.0 to 0.8.0 has left on a key. It is a reference so that it costs other cells one word.
 @usableFromInline package final class Intent: Hashable, Sendable {
     /// Identifies the attempt. Its node coordinates the transaction and owns the slot.
     package let attempt: Ballot
@@ -23,8 +23,6 @@
 
     /// The same on the wire and on disk.
     @inlinable package static var encodedBytes: Int { 25 }
-
-    func encode(into writer: inout ByteWriter) { writer.fields(bytesMax: Self.encodedBytes) { $0.intent(self) } }
 
     /// Reads what `ByteCursor.intent` writes.
     package convenience init(from reader: inout ByteReader) throws(WireError) {

@@ -1,10 +1,12 @@
 /// The families of replicated system keys, by prefix. No switch here has a default, so a new family has to state every rule.
 package enum SystemKeys: String, CaseIterable, Sendable {
+    /// The plans of 0.3.0 to 0.8.0, which `SlotMigration` finishes.
     case slot = "txn/"
     case outcome = "txn-outcome/"
+    /// Releases up to 0.8.0 wrote these. Nothing reads them.
     case pendingOutcome = "txn-pending/"
     case decision = "txn-decision/"
-    /// Clusters that ran 0.3.0 to 0.8.0 hold it. Nothing reads it.
+    /// Holds `SlotMarker`. Clusters that ran 0.3.0 to 0.8.0 also have the bare prefix, which nothing reads.
     case transactionsEnabled = "txn-enabled"
     case response = "idempotent/"
     /// The same for a deletion or a setting, which is the way out of a full disk.

@@ -46,9 +46,6 @@ package enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
     // Transactions.
     case transact = 40
     case transacted = 41
-    case hold = 42
-    case held = 43
-    case release = 44
     case publishTagged = 45
 
     // Votes.
@@ -60,6 +57,8 @@ package enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
     case horizon = 149
     case votesRequest = 150
     case votesPage = 151
+    case waitsRequest = 152
+    case waits = 153
 
     // Topics, between client and node.
     case createTopic = 48
@@ -178,30 +177,30 @@ package enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
         switch self {
         // generated: bodies
         case .clusterRequest, .statsRequest, .peersRequest, .featuresRequest, .compactRequest, .pin, .keepPin,
-            .unpin, .fetchPin, .keySetRequest, .voteQuery, .voteUpdate, .horizon, .votesRequest, .offsetRequest,
-            .offsetAnswer, .elected, .subscribed, .signalRequest, .reconfigured, .logQuery, .logState,
-            .batchQuery, .spaceReport, .ringRequest, .rangesTransferred, .done, .diskProbe, .diskProbed,
-            .distanceReport, .distantRequest, .diskReport, .confirmClocks, .repairRequest, .repairStatus,
-            .timeRequest, .ping, .pong, .reachRequest, .aboutRequest, .eventsRequest, .historyRequest,
-            .countRequest, .traceRequest:
+            .unpin, .fetchPin, .keySetRequest, .voteQuery, .voteUpdate, .horizon, .votesRequest, .waitsRequest,
+            .offsetRequest, .offsetAnswer, .elected, .subscribed, .signalRequest, .reconfigured, .logQuery,
+            .logState, .batchQuery, .spaceReport, .ringRequest, .rangesTransferred, .done, .diskProbe,
+            .diskProbed, .distanceReport, .distantRequest, .diskReport, .confirmClocks, .repairRequest,
+            .repairStatus, .timeRequest, .ping, .pong, .reachRequest, .aboutRequest, .eventsRequest,
+            .historyRequest, .countRequest, .traceRequest:
             64
-        case .hello, .challenge, .proof, .welcome, .error, .scanPin, .watchRequest, .hold, .voteAnswer,
-            .horizonRequest, .electPrimary, .subscribe, .deleteIncarnation, .linkReport, .changeRing,
-            .forgetMember, .distantNodes, .rangeRequest, .treeRequest, .marks, .topicCopiesRequest,
-            .queueCopiesRequest, .timeReading, .timeSteps, .tapRequest:
+        case .hello, .challenge, .proof, .welcome, .error, .scanPin, .watchRequest, .voteAnswer, .horizonRequest,
+            .electPrimary, .subscribe, .deleteIncarnation, .linkReport, .changeRing, .forgetMember,
+            .distantNodes, .rangeRequest, .treeRequest, .marks, .topicCopiesRequest, .queueCopiesRequest,
+            .timeReading, .timeSteps, .tapRequest:
             4_096
         case .gossip:
             1_048_576
-        case .readRequest, .scanRequest, .held, .release, .createTopic, .describeTopics, .deleteTopic, .deleted,
-            .produced, .fetch, .alterTopic, .prepare, .promise, .refused, .replicaRead, .replicaScan, .liveScan,
-            .appended, .bootstrapVote, .extentsRequest, .extents:
+        case .readRequest, .scanRequest, .createTopic, .describeTopics, .deleteTopic, .deleted, .produced,
+            .fetch, .alterTopic, .prepare, .promise, .refused, .replicaRead, .replicaScan, .liveScan, .appended,
+            .bootstrapVote, .extentsRequest, .extents:
             1_052_672
         case .clusterState, .stats, .peers, .featureReport, .pinned, .pinnedLog, .readAnswer, .writeRequest,
             .writeAnswer, .scanAnswer, .watchAnswer, .namedWrite, .changeKeySet, .transact, .transacted,
-            .publishTagged, .voteRequest, .votesPage, .topics, .produce, .fetched, .forward, .accept, .accepted,
-            .replicaState, .replicaPage, .changedKeys, .changeInterests, .signals, .append, .batchCopies,
-            .bootstrapRequest, .ringState, .ringPlan, .rangePage, .tree, .collect, .collected, .reach, .about,
-            .events, .history, .tapped, .counts, .spans:
+            .publishTagged, .voteRequest, .votesPage, .waits, .topics, .produce, .fetched, .forward, .accept,
+            .accepted, .replicaState, .replicaPage, .changedKeys, .changeInterests, .signals, .append,
+            .batchCopies, .bootstrapRequest, .ringState, .ringPlan, .rangePage, .tree, .collect, .collected,
+            .reach, .about, .events, .history, .tapped, .counts, .spans:
             16_777_216
         // end of generated
         }
@@ -211,11 +210,11 @@ package enum MessageType: UInt16, Sendable, Hashable, CaseIterable {
     package var isBetweenNodes: Bool {
         switch self {
         // generated: partners
-        case .hold, .release, .publishTagged, .voteRequest, .voteQuery, .voteUpdate, .horizonRequest,
-            .votesRequest, .prepare, .accept, .replicaRead, .replicaScan, .liveScan, .subscribe, .changedKeys,
-            .append, .appended, .reconfigured, .logQuery, .logState, .batchQuery, .batchCopies, .spaceReport,
-            .linkReport, .bootstrapRequest, .bootstrapVote, .ringRequest, .ringState, .rangesTransferred,
-            .diskProbe, .diskProbed, .distanceReport, .diskReport, .rangeRequest, .treeRequest, .collect, .marks:
+        case .publishTagged, .voteRequest, .voteQuery, .voteUpdate, .horizonRequest, .votesRequest, .prepare,
+            .accept, .replicaRead, .replicaScan, .liveScan, .subscribe, .changedKeys, .append, .appended,
+            .reconfigured, .logQuery, .logState, .batchQuery, .batchCopies, .spaceReport, .linkReport,
+            .bootstrapRequest, .bootstrapVote, .ringRequest, .ringState, .rangesTransferred, .diskProbe,
+            .diskProbed, .distanceReport, .diskReport, .rangeRequest, .treeRequest, .collect, .marks:
             true
         default: false
         // end of generated

@@ -108,8 +108,6 @@ package enum CoreCounter: String, CounterName {
         "transactions_recovered_total: Committed transactions that this node finished in place of their coordinator."
     /// Counted by the coordinator.
     case outcomesRefused = "outcomes_refused_total: Requests with a new idempotency key that this budget has refused."
-    case releasesCarried =
-        "transaction_releases_carried_total: Keys that passed from one transaction to the next in a single round."
 }
 
 extension NodeStatistics {

@@ -23,8 +23,6 @@ package struct FrameSubject {
         case .liveScan(let request): key = request.prefix
         case .watchRequest(let request): key = request.prefix
         case .subscribe(let request): key = request.prefix
-        case .hold(let request): key = request.key.bytes
-        case .release(let request): key = request.key.bytes
         case .horizonRequest(let request): key = request.key.bytes
         case .voteRequest(let request):
             others.keys = request.plan.keys.map(\.key)

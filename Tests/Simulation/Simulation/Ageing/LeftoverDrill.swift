@@ -18,7 +18,7 @@ struct LeftoverDrill {
         var (limits, dice) = (limits, Dice(seed: seed, 0))
         (limits.graceMs, limits.ballotCeilingLeadMs, limits.repair.repairIntervalMs) = (1_300, 100, 2_000)
         (limits.partitions.producerAgeMaxMs, limits.memory.cachePeriodMs) = (5_000, 5_000)
-        (limits.watches.watchIdleMs, limits.transactions.slots) = (5_000, 1)
+        limits.watches.watchIdleMs = 5_000
         scene = TransactionCluster(seed: seed, limits: limits)
         scene.cluster.skipsIdleTicks = true
         absent = dice.chance(0.5) ? 2 : nil

@@ -46,7 +46,7 @@ extension Scenario {
         limits.pins.pauseMsMax = dice.pick(30...200)
         limits.pins.leaseMs = 600
         limits.transactions = CoreLimits.Transactions()
-        (limits.transactions.slots, limits.transactions.overdueMs) = (4, limits.operationTimeoutMs / 2)
+        limits.transactions.overdueMs = limits.operationTimeoutMs / 2
         limits.pins.pageKeys = dice.pick(3...60)
         if dice.chance(0.5) { limits.partitions.fetchBytesMax = 1_000 }
     }

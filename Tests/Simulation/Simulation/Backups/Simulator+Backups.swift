@@ -63,13 +63,9 @@ extension Simulator {
         }
         if silenced == nil, backups.dice.chance(0.3) { cluster.run(forMs: backups.dice.pick(1...400)) }
 
-        var plans = CommittedPlans()
-        for (_, cell) in try cells(under: TransactionSlot.keyPrefix, in: cut) { try plans.add(slot: cell) }
-        let votes = cluster.limits.transactions.usesVotes ? try CutVotes(reading: cut) { read($0, in: cut) } : nil
-        for (key, cell) in try cells(under: [], in: cut, voted: votes?.cells ?? [])
-        where plans.finished(cell, of: key).content != .tombstone {
+        var plans = try CommittedPlans(reading: cut) { read($0, in: cut) }
+        for (key, cell) in try cells(under: [], in: cut, plans: plans) where cell.content != .tombstone {
             backup.keys.insert(key)
-            if cell.intent != nil { statistics.add(.outcomes, "keys finished by backups") }
         }
         let configurations = try cells(under: PartitionConfiguration.keyPrefix(nil), in: cut)
         for id in logs.partitions + [backups.ledger].compactMap(\.self) {
@@ -78,8 +74,10 @@ extension Simulator {
             if let partition = CutPartition(id, stored.flatMap { PartitionConfiguration($0) }, in: cut) {
                 log = try readAnyLog(of: partition, in: cut)
             }
-            var planned =
-                votes?.batches(for: id, stored.flatMap { PartitionConfiguration($0) }) ?? plans.batches(for: id)
+            if let configuration = stored.flatMap({ PartitionConfiguration($0) }) {
+                plans.applyHorizon(of: configuration, to: id)
+            }
+            var planned = plans.batches(for: id)
             for batch in log.batches { planned.markFound(batch) }
             let missing = planned.missingBatches(after: log.offsets.upperBound)
             statistics.add(.outcomes, "batches finished by backups", missing.count)
@@ -127,10 +125,12 @@ extension Simulator {
         return (log.offsets, try batches(of: log, in: cut))
     }
 
-    private func cells(under prefix: [UInt8], in cut: Cut, voted: [ReplicaPage.Item] = []) throws(CutError) -> [(
-        key: Key, cell: Cell
-    )] {
-        var scan = CutScan(cut, prefix: prefix, voted: voted)
+    private func cells(under prefix: [UInt8], in cut: Cut, plans: CommittedPlans = CommittedPlans()) throws(CutError)
+        -> [(
+            key: Key, cell: Cell
+        )]
+    {
+        var scan = CutScan(cut, prefix: prefix, plans: plans)
         var found: [(key: Key, cell: Cell)] = []
         while let requests = scan.requests { found += try scan.receive(read(requests, in: cut)) }
         return found

@@ -56,8 +56,6 @@ package enum Trace {
         case .replicaRead(let body): "Read \(key(body.key))"
         case .replicaState(let body): "State \(cell(body.accepted?.cell))"
         case .error(let body): "error \(body.code)"
-        case .hold(let body): "Hold \(key(body.key)) for \(ballot(body.intent.attempt))"
-        case .release(let body): "Release \(key(body.key)) of \(ballot(body.attempt)) to \(cell(body.planned))"
         case .voteRequest(let body):
             "Vote\(body.plan.isSlow ? " slowly" : "") on \(ballot(body.plan.id)) "
                 + body.plan.keys.map { "\(key($0.key))@\(ballot($0.expected))\($0.cell.map { "=" + cell($0) } ?? "")" }

@@ -33,9 +33,6 @@ package final class VirtualCluster {
         let node: Int
     }
 
-    /// Whether the clusters that this task creates commit transactions by votes.
-    @TaskLocal package static var usesVotes = false
-
     let virtualNodes: [VirtualNode]
     /// The true time.
     package private(set) var nowMs = startMs
@@ -108,7 +105,6 @@ package final class VirtualCluster {
         entropy = SplitMix64(seed: ~seed)
         var limits = limits
         limits.bootstrapExpect = initialMembers
-        limits.transactions.usesVotes = Self.usesVotes
         self.limits = limits
         for index in virtualNodes.indices { boot(index) }
     }

@@ -15,8 +15,6 @@ struct RunCommand: AsyncParsableCommand {
     @Flag(help: "Clients are members of consumer groups, in place of using registers.") var groups = false
     @Flag(help: "Clients are the gateways and workers of a queue, in place of using registers.") var queues = false
     @Flag(help: "Clients mix transactions with operations on single keys.") var transactions = false
-    @Flag(help: "The same by votes, with retention, backups and a share of the other workloads.") var votes = false
-    @Flag(help: "Transactions of any workload commit by votes.") var withVotes = false
     @Flag(help: "Clients store, replace and cancel delayed records beside a schedule.") var timers = false
     @Flag(help: "The clocks of one, most or all hosts leap, under running nodes and at a start.") var clocks = false
     @Flag(help: "Clients retry puts and publishes by their write ids.") var retries = false
@@ -33,9 +31,7 @@ struct RunCommand: AsyncParsableCommand {
     @OptionGroup var reduction: ReductionOptions
     @Option(help: "Scenarios at a time.") var jobs = Processors.count
 
-    func run() async throws { try await VirtualCluster.$usesVotes.withValue(withVotes) { try await runScenarios() } }
-
-    private func runScenarios() async throws {
+    func run() async throws {
         if let seed { return try replay(seed) }
         let batch = Batch(
             first: first, count: UInt64(max(seeds, 0)), jobs: jobs, checksInvariants: !historiesOnly,
@@ -47,7 +43,7 @@ struct RunCommand: AsyncParsableCommand {
             failed.append((seed, result))
             print("seed \(seed) FAILS: \(result.failures[0])")
             Report.say(
-                "    replay: stormo-sim run\(workload == .registers ? "" : " --\(workload)")\(withVotes ? " --with-votes" : "") --seed \(seed) --trace"
+                "    replay: stormo-sim run\(workload == .registers ? "" : " --\(workload)") --seed \(seed) --trace"
             )
             return failed.count < 20
         }
@@ -58,7 +54,6 @@ struct RunCommand: AsyncParsableCommand {
 
     private var workload: Workload {
         if backups { return .backups }
-        if votes { return .votes }
         if clocks { return .clocks }
         if retries { return .retries }
         if names { return .names }

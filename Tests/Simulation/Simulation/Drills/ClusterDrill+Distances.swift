@@ -12,7 +12,7 @@ extension ClusterDrill {
         let scene = TransactionCluster(seed: seed, zones: 3)
         scene.cluster.setRoundTrips(of: far, toMs: Self.farMs)
         scene.cluster.run(forMs: 12_000)
-        // A node's first transaction also reads its slot and stores the cluster's marker.
+        // A node's first transaction also asks for the partition's primary.
         _ = scene.timeToPublish(at: near)
         // Each transaction has a key of its own, so some have the distant node as their first replica.
         let slowestMs = (0..<12).map { _ in scene.timeToPublish(at: near) }.max() ?? .max

@@ -32,7 +32,7 @@ struct GivenUpIsGone: Invariant {
             guard accept.ballot.node == node.nodeID, cell.version == accept.ballot, cell.base == nil,
                 case .value(let bytes) = cell.content, KeyFamily(of: accept.key) != .weak,
                 // Every node that defers a plan writes the same bytes, so these values identify no operation.
-                ![.slot, .pendingOutcome, .decision].contains(SystemKeys(accept.key)),
+                ![.slot, .transactionsEnabled, .decision].contains(SystemKeys(accept.key)),
                 // What is sent again for a read or as a hint is no proposal.
                 proposals.insert(cell.version).inserted
             else { return nil }

@@ -15,7 +15,7 @@ enum Invariants {
     static func all(_ workload: Workload) -> [any Invariant] {
         switch workload {
         case .registers, .queues: ofRegisters()
-        case .logs, .transactions, .votes, .backups, .timers, .retries, .names, .claims, .recoveries, .shapes, .outages,
+        case .logs, .transactions, .backups, .timers, .retries, .names, .claims, .recoveries, .shapes, .outages,
             .sites,
             .drills, .watches, .readers:
             ofRegisters() + ofLogs()
@@ -32,7 +32,8 @@ enum Invariants {
             OnlyOldCellsAreDropped(), DamagedKeysAreRecovered(),
             CopiesAreOfMajorities(), GivenUpIsGone(), OldImagesAreSilent(), ReadsNeverBlock(), PreparesAreCurrent(),
             ListedExpiriesAreUnpromised(), GivenPromisesHold(),
-        ] + (VirtualCluster.usesVotes ? [VotesAreEarned(), VerdictsHold()] : [])
+            VotesAreEarned(), VerdictsHold(),
+        ]
     }
 }
 

@@ -35,9 +35,8 @@ struct PreparesAreCurrent: Invariant {
         let hasLostState = cluster.virtualNodes[node].store.fact(.stateLoss)?.isEmpty == false
         if hasLostState || recovered.contains(NodeKey(node: node, key: key)) { return true }
         guard let next = ring.next else { return false }
-        let usesVotes = cluster.limits.transactions.usesVotes
         return ring.segments.contains {
-            $0.range.contains(key.token) && $0.isCopied(by: node.nodeID, ring.layout, next, usesVotes: usesVotes)
+            $0.range.contains(key.token) && $0.isCopied(by: node.nodeID, ring.layout, next)
         }
     }
 }

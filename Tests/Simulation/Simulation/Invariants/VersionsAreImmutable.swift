@@ -22,7 +22,7 @@ struct VersionsAreImmutable: Invariant {
         if let ballot = state.accepted?.ballot, ballot < cell.version {
             return "n\(node + 1) accepts version \(Trace.ballot(cell.version)) of \(key) under \(Trace.ballot(ballot))"
         }
-        let version = Version(ballot: cell.version, key: cluster.limits.transactions.usesVotes ? key : nil)
+        let version = Version(ballot: cell.version, key: key)
         guard let known = cells[version] else {
             cells[version] = (key, cell)
             return nil

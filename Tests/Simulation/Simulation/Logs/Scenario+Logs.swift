@@ -20,6 +20,8 @@ extension Scenario {
         isDense = dice.chance(0.6)
         nodes = dice.pick([(3, weight: 7), (4, weight: 3)]) ?? 3
         limits.virtualNodes = 2
+        // A scenario is too short for the default, under which retention would delete nothing.
+        limits.transactions.horizonAgeMs = workload == .logs ? 0 : 300
         limits.coordinator.roundTimeoutMs = dice.pick(20...100)
         limits.operationTimeoutMs = dice.pick(150...700)
         limits.coordinator.readHedgeMs = dice.pick(5...20)

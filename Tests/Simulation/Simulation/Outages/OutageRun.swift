@@ -117,7 +117,6 @@ final class OutageRun {
                 let key = timer.key(dueMs: cluster.wallMs)
                 let keys = [
                     TimerKey.pause(of: topic.name), TopicRegister.key(topic.name), PartitionConfiguration.key(id),
-                    Self.barrier(of: id),
                 ]
                 let data = keys.map { ring.replicas(of: $0.token) } + [partition.replicas]
                 let all = data + [ring.replicas(of: key.token)]
@@ -135,17 +134,13 @@ final class OutageRun {
         pass(ms: Self.deadlineMs) {
             waiting.removeAll { key, _ in
                 cluster.stores.contains { store in
-                    store.registers[key]?.accepted.map { $0.cell.content == .tombstone && $0.cell.intent == nil }
+                    store.registers[key]?.accepted.map { $0.cell.content == .tombstone }
                         == true
                 }
             }
             return waiting.isEmpty
         }
         return waiting.first.map { Failure(check: "outage", detail: "\($0.call.name) does not fire") }
-    }
-
-    private static func barrier(of id: PartitionID) -> Key {
-        Key(TransactionSlot.keyPrefix + Array("deferred/\(id)".utf8))
     }
 
     private var running: [Int] { cluster.virtualNodes.indices.filter { cluster.virtualNodes[$0].isUp } }
@@ -214,8 +209,7 @@ final class OutageRun {
                     calls.append(
                         Call(name: "a publish to \(label)", message: message, partition: place, nodes: running))
                 }
-                let barrier = Self.barrier(of: id)
-                guard hasTransactions, isUsable(log + (keys[1...] + [barrier]).map(replicas)) else { continue }
+                guard hasTransactions, isUsable(log + keys[1...].map(replicas)) else { continue }
                 var request = scene.increment(Array(keys[1...]))
                 request.batches = [.init(partition: id, batch: batch)]
                 let first = replicas(keys[1]).map(\.index)

@@ -74,7 +74,7 @@ extension Scenario {
         plan.redrives = dice.chance(0.5) ? dice.pick(0...1.0) : 0
         if plan.redrives > 0 {
             limits.transactions = CoreLimits.Transactions()
-            (limits.transactions.slots, limits.transactions.overdueMs) = (4, limits.operationTimeoutMs / 2)
+            limits.transactions.overdueMs = limits.operationTimeoutMs / 2
         }
         plan.policy.ownsTopic = plan.cleanup != .compaction && dice.chance(0.35)
         if plan.policy.ownsTopic, plan.cleanup == .none, dice.chance(0.7) { plan.policy.lagMin = dice.pick(1...4) }

@@ -25,7 +25,7 @@ final class RecoverySite {
     /// The topic is created no earlier than `nowMs`.
     init(seed: UInt64, retentionMs: UInt64, origin: TopicOrigin?, nowMs: UInt64 = 0) {
         var limits = CoreLimits()
-        limits.virtualNodes = 4
+        (limits.virtualNodes, limits.transactions.horizonAgeMs) = (4, 100)
         (limits.partitions.topicReviewMs, limits.partitions.producerAgeMaxMs) = (Self.reviewMs, Self.producerAgeMs)
         scene = TransactionCluster(seed: seed, limits: limits)
         scene.cluster.skipsIdleTicks = true

@@ -80,13 +80,6 @@ package final class Simulator: ClusterObserver, ClusterDriver {
 
     /// Runs it and says what came of it.
     package static func run(_ scenario: Scenario, isTracing: Bool = false, checksInvariants: Bool = true) -> RunResult {
-        if scenario.workload == .votes, !VirtualCluster.usesVotes || scenario.companion != nil {
-            let chosen =
-                scenario.companion.map { Scenario(seed: scenario.seed, $0).reduced(by: scenario.reduction) } ?? scenario
-            return VirtualCluster.$usesVotes.withValue(true) {
-                run(chosen, isTracing: isTracing, checksInvariants: checksInvariants)
-            }
-        }
         let seed = scenario.seed
         func play() -> RunResult {
             switch scenario.workload {
@@ -102,7 +95,7 @@ package final class Simulator: ClusterObserver, ClusterDriver {
             case .watches: WatchRun(seed: seed, isTracing: isTracing).run()
             case .readers: ReaderRun(seed: seed).run()
             case .drills: ClusterDrill(seed: seed).run()
-            case .registers, .logs, .backups, .groups, .queues, .transactions, .votes:
+            case .registers, .logs, .backups, .groups, .queues, .transactions:
                 Simulator(scenario, isTracing: isTracing, checksInvariants: checksInvariants).run()
             }
         }

@@ -39,7 +39,7 @@ extension Scenario {
         case .node(.slowerDiskUnnoticed), .node(.trailingFollowerStaysOut), .node(.trailingLeavesMinority):
             clusterDrill == .unequalDisks
         case .node(.trailsWithoutComparing): clusterDrill == .equalDisks
-        case .node(.distanceUnnoticed), .node(.holdsAtDistantReplica): clusterDrill == .distantSite
+        case .node(.distanceUnnoticed): clusterDrill == .distantSite
         case .node(.distantClientStarves), .node(.distantTurnNeverEnds): clusterDrill == .distantSite
         case .node(.trailingLeavesOneZone): clusterDrill == .twoSites
         case .node(.distantWithoutComparing), .node(.distantNodeReturnsAtOnce): clusterDrill == .varyingDistances
@@ -53,28 +53,18 @@ extension Scenario {
 
     private func suits(_ mutation: TransactionMutation, _ script: TransactionScript) -> Bool {
         switch mutation {
-        case .youngerNeverYields, .retryHoldsNoReads, .readWaitsForRelease, .collectorDropsIntent, .hintIgnoresIntent,
-            .validationIgnoresExpiry, .validationStartsEarly, .readReportsPlannedExpiry,
-            .plannedCellWithoutBase,
-            .readSkipsUndecided, .readIgnoresBase, .releaseWithoutCommit, .searchStartsAtLogEnd,
-            .foundBatchAnsweredEarly,
-            .slotReusedWhileCommitted, .commitUnconditional, .unknownCommitReleases, .unknownCommitRetried:
-            TransactionDrill(seed: seed) != nil
-        case .wokenNodeRepublishes, .unreleasedPlanRepublishes: drills(.frozenPublishers)
-        case .latePublishTaken: drills(.latePublishes)
+        case .retryLocksNoReads: drills(.starvation)
+        case .validationIgnoresExpiry: drills(.skewedExpiries)
+        case .refusedMemberCommits: drills(.lateMembers)
+        case .foundBatchAnsweredEarly, .unknownCommitRetried: TransactionDrill(seed: seed) != nil
+        case .intentIgnoredEarly, .transactionPassesSlots, .unlistedPlanFinished, .releaseIgnoresIntent:
+            drills(.earlierPlans)
         case .commitIgnoresHealth: drills(.sickPartitions)
-        case .batchesNeverDeferred, .deferredBatchNotStored, .barrierIgnored, .replayIgnoresDeferred:
-            drills(.deferredBatches)
-        case .barrierLiftedUnchecked: drills(.lateDeferrals)
         case .readBeyondEndUnconfirmed, .isolatedPrimaryReportsEnd: drills(.replacedPrimaries)
         case .fullDiskUnreported: drills(.twoFullDisks)
         case .fullDiskRefusesCancellations: drills(.cancellations)
-        case .failedHoldCountsAsRelease: drills(.lostReleases)
-        case .waitersNeverRecall: drills(.interruptedStreaks)
         case .outcomesUnbudgeted: drills(.outcomeBudgets)
-        case .validationSkipsHeld, .releaseIgnoresBase: script.uses(.overwrite) && script.uses(.get)
-        case .outcomeStoredAfterwards, .refusalNotStored: script.repeats > 0
-        case .transferDropsIntent: faults.contains { $0.kind.changesRing || $0.kind.loses }
+        case .refusalNotStored: script.repeats > 0
         default: true
         }
     }

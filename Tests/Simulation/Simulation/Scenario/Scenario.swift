@@ -64,7 +64,7 @@ package struct Scenario: Sendable {
         case .registers, .groups, .queues, .timers, .clocks, .retries, .names, .claims, .recoveries, .shapes, .outages,
             .sites, .drills, .watches, .readers:
             drawCluster()
-        case .logs, .transactions, .votes, .backups: drawLogCluster()
+        case .logs, .transactions, .backups: drawLogCluster()
         }
         limits.transactions.searchesUnasked = false
         limits.timers.searchesStore = false
@@ -90,10 +90,10 @@ package struct Scenario: Sendable {
             drawPinLimits()
         case .groups: drawGroups()
         case .queues: drawQueues()
-        case .transactions, .votes:
+        case .transactions:
             drawLogClients()
             drawTransactions()
-            if workload == .votes { drawVotes() }
+            drawVotes()
         }
     }
 

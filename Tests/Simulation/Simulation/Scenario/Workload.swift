@@ -13,10 +13,8 @@ package enum Workload: CaseIterable, Sendable {
     case groups
     /// The register of a work queue.
     case queues
-    /// Transactions over keys, a lock, a queue and topics.
+    /// Transactions over keys, a lock, a queue and topics with retention.
     case transactions
-    /// The same by votes, with retention. Some seeds run another workload with votes instead.
-    case votes
     /// Delayed records and a schedule. `TimerRun` takes only the seed from the scenario.
     case timers
     /// The cluster's time under wrong clocks. `ClockRun` takes only the seed from the scenario.
@@ -42,14 +40,14 @@ package enum Workload: CaseIterable, Sendable {
     /// Queues and groups that lag behind the default retention. `ReaderRun` takes only the seed from the scenario.
     case readers
 
-    var hasLogs: Bool { self == .logs || self == .transactions || self == .votes || self == .backups }
+    var hasLogs: Bool { self == .logs || self == .transactions || self == .backups }
 
     /// The one that should notice that a rule is broken.
     package init(of mutant: Mutant) {
         switch mutant {
         case .queue: self = .queues
-        case .transaction: self = .transactions
-        case .vote: self = .votes
+        case .vote(.backupSkipsVotes): self = .backups
+        case .transaction, .vote: self = .transactions
         case .retry(.namedWriteTakesPromisedPath), .retry(.namedVersionBelowBase), .retry(.overwriteProvesMissing),
             .retry(.twoChangesProveMissing), .retry(.refusalGetsName), .retry(.forgottenWriteCountsAsMissing):
             self = .names
@@ -62,7 +60,6 @@ package enum Workload: CaseIterable, Sendable {
             self = .shapes
         case .recovery: self = .recoveries
         case .node(.damagedPrimaryDrops), .node(.answerEpochUnchecked), .node(.leadsWithAnotherLog): self = .drills
-        case .node(.keyWatchSeesIntent): self = .watches
         case .node(.retentionIgnoresReaders), .node(.failedCensusCounts): self = .readers
         case .timer: self = .timers
         case .node(let mutation) where Mutation.ofClocks.contains(mutation): self = .clocks

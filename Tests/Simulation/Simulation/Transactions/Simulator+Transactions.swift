@@ -122,9 +122,9 @@ extension Simulator {
     func finalTransactions() {
         guard scenario.transactions != nil else { return }
         let deadlineMs = cluster.nowMs + 3 * patienceMs
-        func awaitFreeSlots() {
-            while failures.isEmpty, let slot = cluster.slotWithPlan {
-                guard cluster.nowMs < deadlineMs else { return fail("sweep", "the plan in \(slot) is never finished") }
+        func awaitLastVote() {
+            while failures.isEmpty, cluster.hasVotes {
+                guard cluster.nowMs < deadlineMs else { return fail("sweep", "a vote is never finished") }
                 cluster.run(forMs: 50)
             }
         }
@@ -138,7 +138,7 @@ extension Simulator {
                 if cluster.nowMs >= deadlineMs { fail("liveness", "\(transactions.calls[index].model) never succeeds") }
             }
         }
-        awaitFreeSlots()
+        awaitLastVote()
         for key in transactions.keys.indices { insist { transactions.get(key) } }
         insist {
             let steps = transactions.dataKeys.map {
@@ -146,22 +146,17 @@ extension Simulator {
             }
             return transactions.transaction(steps)
         }
-        awaitFreeSlots()
+        awaitLastVote()
     }
 
     func checkTransactions() {
         guard scenario.transactions != nil else { return }
         checkSerialOrder()
         checkVersions()
-        let usesVotes = cluster.limits.transactions.usesVotes
-        if let drill = TransactionDrill(seed: scenario.seed), !usesVotes || VoteDrill.shared.contains(drill.kind),
-            let problem = drill.run()
-        {
+        if let drill = TransactionDrill(seed: scenario.seed), let problem = drill.run() {
             fail("\(drill.kind)", problem)
         }
-        if usesVotes, let drill = VoteDrill(seed: scenario.seed), let problem = drill.run() {
-            fail("\(drill.kind)", problem)
-        }
+        if let drill = VoteDrill(seed: scenario.seed), let problem = drill.run() { fail("\(drill.kind)", problem) }
     }
 
     private func checkSerialOrder() {
@@ -223,12 +218,6 @@ extension Simulator {
 }
 
 extension VirtualCluster {
-    /// A slot of which some node has a plan, or the key of some node's vote.
-    var slotWithPlan: Key? {
-        stores.flatMap(\.registers).filter { key, state in
-            key.bytes.starts(with: StoredVote.keyPrefix)
-                || key.bytes.starts(with: TransactionSlot.keyPrefix)
-                    && (try? TransactionSlot(state.accepted?.cell))?.plan != nil
-        }.map(\.key).min()
-    }
+    /// Whether any node still stores a vote.
+    var hasVotes: Bool { stores.contains { $0.registers.keys.contains { StoredVote.number(of: $0) != nil } } }
 }

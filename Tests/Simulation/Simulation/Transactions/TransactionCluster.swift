@@ -70,23 +70,22 @@ package final class TransactionCluster {
 
     func replicas(of key: Key) -> [Int] { cluster.nodes[0]?.ring?.replicas(of: key.token).map(\.index) ?? [] }
 
+    func keysWithoutCommonReplica(_ seed: UInt64) -> (Key, Key)? {
+        let keys = (0..<200).map { Key("\(seed)-\($0)") }
+        return keys.lazy.compactMap { [self] first in
+            keys.first { Set(replicas(of: $0)).isDisjoint(with: replicas(of: first)) }.map { (first, $0) }
+        }.first
+    }
+
     /// For a while, keeps back or loses the rounds on the keys with a prefix: those between one node and the others, or all.
     func stallRounds(on prefix: [UInt8], at node: Int?, forMs: UInt64, losing: Bool = false) {
         let endMs = cluster.nowMs + forMs
-        // Barriers lie under the slots' prefix, and an attempt that cannot read them never reaches its commit.
-        let barriers = TransactionSlot.keyPrefix + Array("deferred/".utf8)
         cluster.stall = { [unowned cluster] from, to, _, message in
             guard cluster.nowMs < endMs, node == nil || node == from || node == to,
-                let key = message.roundKey?.bytes, key.starts(with: prefix), !key.starts(with: barriers)
+                let key = message.roundKey?.bytes, key.starts(with: prefix)
             else { return 0 }
             return losing ? nil : endMs - cluster.nowMs
         }
-    }
-
-    /// Loses the writes of deferred batches, so that a transaction whose records are pending keeps its keys and its slot.
-    func preventDeferrals() {
-        let prefix = TransactionSlot.keyPrefix + Array("deferred/\(partition)/".utf8)
-        cluster.stall = { _, _, _, message in message.roundKey?.bytes.starts(with: prefix) == true ? nil : 0 }
     }
 }
 

@@ -39,7 +39,7 @@ extension TransactionDrill {
             let isFreed = scene.cluster.stores.allSatisfy {
                 $0.registers[timer[1]]?.accepted?.cell.content == .tombstone
             }
-            guard replays == [false, true], isFreed, scene.cluster.slotWithPlan == nil else {
+            guard replays == [false, true], isFreed, !scene.cluster.hasVotes else {
                 return "\(full.count) full disks stop a cancellation"
             }
         }

@@ -3,7 +3,6 @@ import Wire
 
 extension TransactionDrill {
     /// Another node finishes a plan, and retention deletes its batch. Then the frozen coordinator wakes, or its delayed frame arrives.
-    /// Gossip never reports the freeze, so on some seeds the key's release keeps failing meanwhile.
     func publishAfterTrim(isFrozen: Bool) -> String? {
         let scene = TransactionCluster(seed: seed)
         let (cluster, absenceMs) = (scene.cluster, UInt64(25_000))
@@ -17,7 +16,7 @@ extension TransactionDrill {
             return isFrozen ? nil : absenceMs
         }
         _ = scene.send(.transact(scene.increment([keys[0]], publishing: true)), to: coordinator)
-        guard cluster.run(forMs: 3_000, until: { cluster.slotWithPlan != nil }) else { return "nothing commits" }
+        guard cluster.run(forMs: 3_000, until: { cluster.hasVotes }) else { return "nothing commits" }
         cluster.run(forMs: 100)
         if isFrozen { cluster.pause(coordinator, forMs: absenceMs) }
         cluster.run(forMs: absenceMs + 10_000)

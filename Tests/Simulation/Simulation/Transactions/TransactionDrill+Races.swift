@@ -15,14 +15,62 @@ extension TransactionDrill {
         return count == 1 ? nil : "a consistent read saw \(count ?? -1) of two values that never existed together"
     }
 
+    /// The replicas of the transaction's other key do not hear of the clock by which a value has expired.
+    func expireByAnotherClock() -> String? {
+        let scene = TransactionCluster(nodes: 7, seed: seed)
+        guard let (mortal, other) = scene.keysWithoutCommonReplica(seed) else {
+            return "no two keys have different replicas"
+        }
+        let (ahead, near) = (scene.replicas(of: mortal)[0], scene.replicas(of: other))
+        scene.cluster.run(forMs: 200)
+        _ = scene.ask(.put(1, to: mortal, ttlMs: 400), at: ahead)
+        let (cluster, endMs) = (scene.cluster, scene.cluster.nowMs + 80)
+        let reader = scene.send(.transact(Transact(reads: [mortal, other])), to: near[0])
+        scene.stallRounds(on: other.bytes, at: near[0], forMs: 80)
+        cluster.run(forMs: 20)
+        let stall = cluster.stall
+        cluster.stall = { [unowned cluster] from, to, request, message in
+            near.contains(to) && !near.contains(from) && cluster.nowMs < endMs ? nil : stall(from, to, request, message)
+        }
+        cluster.setSkew(of: ahead, toMs: 450)
+        guard scene.number(of: mortal, at: ahead) == nil else { return "the value has not expired" }
+        _ = scene.ask(.put(2, to: other), at: near[1])
+        let count = scene.response(to: reader)?.transacted?.reads.count { $0.cell != nil }
+        return count == 1 ? nil : "a consistent read saw \(count ?? -1) of two values that never existed together"
+    }
+
+    /// The first member of a group reaches its deadline while the group still reads.
+    func refuseLateMember() -> String? {
+        let scene = TransactionCluster(nodes: 4, seed: seed)
+        guard let node = (0..<4).first(where: { !scene.replicas(of: keys[0]).contains($0) }) else {
+            return "all nodes are replicas"
+        }
+        scene.cluster.run(forMs: 200)
+        let ends = [1_300, 1_850].map { scene.cluster.nowMs + $0 }
+        scene.cluster.stall = { [unowned cluster = scene.cluster] _, _, _, message in
+            guard message.type == .replicaRead, let endMs = ends.first(where: { $0 > cluster.nowMs }) else { return 0 }
+            return endMs - cluster.nowMs
+        }
+        let request = Message.transact(scene.increment([keys[0]]))
+        var clients = [scene.send(request, to: node), scene.send(request, to: node)]
+        scene.cluster.run(forMs: 1_000)
+        clients.append(scene.send(request, to: node))
+        let codes = clients.map { scene.response(to: $0)?.errorCode }
+        return codes == [nil, .contended, nil] && scene.number(of: keys[0]) == 2
+            ? nil : "a member counts after its refusal: \(codes)"
+    }
+
     /// With `isMet`, a client overwrites the key that the transaction has read, and then reads the one that it writes.
-    func delayCommit(byMs delayMs: UInt64, isMet: Bool) -> String? {
+    func delayVotes(byMs delayMs: UInt64, isMet: Bool) -> String? {
         let scene = TransactionCluster(seed: seed)
         var request = scene.increment([keys[0]], publishing: true)
         request.reads = [keys[1]]
         _ = scene.ask(.transact(request))
         scene.cluster.run(forMs: 100)
-        scene.stallRounds(on: TransactionSlot.keyPrefix, at: 0, forMs: delayMs)
+        let endMs = scene.cluster.nowMs + delayMs
+        scene.cluster.stall = { [unowned cluster = scene.cluster] _, to, _, _ in
+            to == 0 ? endMs - min(endMs, cluster.nowMs) : 0
+        }
         let writer = scene.send(.transact(request))
         scene.cluster.run(forMs: 100)
         if isMet { _ = scene.ask(.put(7, to: keys[1]), at: 1) }
@@ -40,24 +88,6 @@ extension TransactionDrill {
         return count == 2 && !(isBeforeOverwrite && seen == 1) ? nil : "a read missed an earlier transaction"
     }
 
-    func readPlanAroundExpiry() -> String? {
-        let scene = TransactionCluster(seed: seed)
-        var request = scene.increment([keys[0]], publishing: true)
-        request.writes[0].ttlMs = 2_200
-        scene.preventDeferrals()
-        scene.cluster.weather.lostTypes = [.append]
-        guard scene.ask(.transact(request))?.transacted?.isPending == true else {
-            return "the transaction is not pending"
-        }
-        for node in 0..<2 { scene.cluster.cut(node, 2) }
-        scene.cluster.setSkew(of: 0, toMs: 450)
-        guard case .readAnswer(let first)? = scene.ask(.readRequest(ReadRequest(key: keys[0], consistency: .quorum)))
-        else { return nil }
-        scene.cluster.heal()
-        return first.cell?.value(atMs: 0) == nil && scene.number(of: keys[0], at: 2) != nil
-            ? "an expired value came back" : nil
-    }
-
     func overtakeOverwrite() -> String? {
         let scene = TransactionCluster(seed: seed)
         let replicas = scene.replicas(of: keys[0])
@@ -67,30 +97,6 @@ extension TransactionDrill {
         let sum = scene.ask(.transact(scene.increment([keys[0]])), at: replicas[0])?.transacted?.writes.first?.number
         return sum == 1 && scene.response(to: writer)?.type == .writeAnswer && scene.number(of: keys[0]) == 7
             ? nil : "an overwrite that the transaction did not see was not written after it"
-    }
-
-    func releaseOverMinority() -> String? {
-        let scene = TransactionCluster(seed: seed, limits: shortLimits)
-        let replicas = scene.replicas(of: keys[0])
-        guard stall(scene, at: 0) else { return "the transaction is not pending" }
-        scene.stallRounds(on: keys[0].bytes, at: replicas[0], forMs: 450, losing: true)
-        _ = scene.ask(.put(7, to: keys[0]), at: replicas[0])
-        scene.cluster.weather = Weather()
-        scene.cluster.run(forMs: 3_000)
-        scene.cluster.crash(replicas[0])
-        return scene.number(of: keys[0], at: replicas[1]) == nil
-            ? "both the transaction and the overwrite are gone" : nil
-    }
-
-    func repeatHoldAfterOverwrite() -> String? {
-        let scene = TransactionCluster(seed: seed, limits: shortLimits)
-        guard stall(scene, at: 0), let intent = scene.cluster.stores[0].registers[keys[0]]?.accepted?.cell.intent else {
-            return "the transaction is not pending"
-        }
-        _ = scene.ask(.put(7, to: keys[0]))
-        scene.deliver(.hold(HoldKey(key: keys[0], intent: intent)), from: 0, to: 1)
-        scene.cluster.run(forMs: 50)
-        return scene.number(of: keys[0]) == 7 ? nil : "a transaction's value came back after an overwrite"
     }
 
     /// The primary dies with another batch and the transaction's, which is then published several times.

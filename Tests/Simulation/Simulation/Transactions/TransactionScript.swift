@@ -29,12 +29,6 @@ struct TransactionScript: Sendable {
     /// How much more often clients choose the first node than each other one.
     var firstNodeWeight = 1
 
-    /// Streaks need consecutive transactions of one coordinator, without records.
-    mutating func favourStreaks() {
-        (firstNodeWeight, clients, publishes, expires) = (20, min(clients, 3), publishes / 4, expires / 2)
-        weights = weights.map { ($0.0, $0.0 == .transaction ? 3 * $0.weight : $0.weight) }
-    }
-
     /// Groups need several transactions that wait at one coordinator.
     mutating func favourGroups() {
         firstNodeWeight = 20
@@ -72,7 +66,6 @@ extension Scenario {
             limits.operationTimeoutMs, 200 + 40 * weather.delayMs.upperBound + 15 * syncMs.upperBound)
         limits.operationAgeMaxMs = max(limits.operationAgeMaxMs, limits.operationTimeoutMs)
         limits.transactions = CoreLimits.Transactions()
-        limits.transactions.slots = dice.pick(1...4)
         limits.transactions.overdueMs = dice.pick(limits.operationTimeoutMs / 10...limits.operationTimeoutMs / 3)
         (limits.transactions.patienceMs, limits.transactions.retryPauseMs) = (dice.pick(5...50), dice.pick(5...50))
         (limits.repair.repairBusyRequests, limits.partitions.topicReviewMs) = (.max, 5_000)
@@ -85,19 +78,16 @@ extension Scenario {
             limits.graceMs = 3 * limits.operationTimeoutMs + 2 * limits.clockDriftMaxMs
         }
         for _ in 0..<(dice.chance(0.4) ? dice.pick(1...4) : 0) {
-            let type = dice.pick([(MessageType.append, weight: 1), (.publishTagged, weight: 1), (.release, weight: 2)])
+            let type = dice.pick([
+                (MessageType.append, weight: 1), (.publishTagged, weight: 1), (.voteUpdate, weight: 2),
+            ])
             script.outages.append(
-                .init(type: type ?? .release, atMs: dice.pick(0...1_500), forMs: dice.pick(20...1_000)))
+                .init(type: type ?? .voteUpdate, atMs: dice.pick(0...1_500), forMs: dice.pick(20...1_000)))
         }
         if dice.chance(0.5) { (script.stallPercent, script.stallMaxMs) = (dice.pick(2...15), dice.pick(10...200)) }
         transactions = script
         keepAllRecords()
         if dice.chance(0.4) { leaveOnlyRaces(&dice) }
-        if seed % 6 == 4 {
-            transactions?.favourStreaks()
-            (limits.transactions.streakLengthMin, limits.transactions.streakGapMs) = (1, dice.pick(5...150))
-            limits.transactions.slots += 2
-        }
         if seed % 6 == 2 { transactions?.favourGroups() }
     }
 

@@ -93,13 +93,9 @@ extension VoteDrill {
     /// A transaction has its votes on the key that it reads, and not yet on the one that it writes.
     func overwriteReadKey() -> String? {
         let scene = TransactionCluster(nodes: 7, seed: seed)
-        let candidates = (0..<200).map { Key("\(seed)-\($0)") }
-        let pairs = candidates.lazy.compactMap { read in
-            candidates.first { Set(scene.replicas(of: $0)).isDisjoint(with: scene.replicas(of: read)) }.map {
-                (read, $0)
-            }
+        guard let (read, written) = scene.keysWithoutCommonReplica(seed) else {
+            return "no two keys have different replicas"
         }
-        guard let (read, written) = pairs.first else { return "no two keys have different replicas" }
         let (node, slow) = (scene.replicas(of: read)[0], scene.replicas(of: written))
         scene.cluster.run(forMs: 200)
         scene.cluster.stall = { _, to, _, message in slow.contains(to) && message.type == .voteRequest ? 200 : 0 }

@@ -8,14 +8,8 @@ struct VoteDrill {
             damagedVotes
         case backupsAfterDeletion, pendingReplays, lostMajorities, oneSync
         case overtakingRecords, lateVotes, lateVotesAfterRestarts, votesBelowHorizons, repeatedVotes, readLocks,
-            lockedScans, movedVotes
+            lockedScans, movedVotes, orphanedDecisions
     }
-
-    /// The drills of holds that know nothing of their protocol.
-    static let shared: [TransactionDrill.Kind] = [
-        .deadlocks, .starvation, .unmetMembers, .replacedPrimaries, .twoFullDisks, .cancellations, .outcomeBudgets,
-        .backlogs,
-    ]
 
     let kind: Kind
     let seed: UInt64
@@ -49,6 +43,7 @@ struct VoteDrill {
         case .readLocks: overwriteReadKey()
         case .lockedScans: scanLockedKey()
         case .movedVotes: replaceVoter()
+        case .orphanedDecisions: orphanDecision()
         }
     }
 
@@ -158,7 +153,7 @@ struct VoteDrill {
         (scene.cluster.weather, scene.cluster.stall) = (Weather(), { _, _, _, _ in 0 })
         guard
             scene.cluster.run(
-                forMs: 20_000, until: { scene.cluster.nowMs % 100 == 0 && scene.cluster.slotWithPlan == nil })
+                forMs: 20_000, until: { scene.cluster.nowMs % 100 == 0 && !scene.cluster.hasVotes })
         else {
             return "a vote stays"
         }
@@ -233,11 +228,13 @@ struct VoteDrill {
         guard
             let cut = try? Cut(
                 id: 1, pinned: pinned, kept: exchange(Cut.round(.keepPin(KeepPin(id: 1, needsKeys: true)), to: nodes))),
-            let votes = try? CutVotes(reading: cut, by: exchange)
+            var plans = try? CommittedPlans(reading: cut, by: exchange),
+            let configuration = PartitionConfiguration(
+                in: scene.cluster.stores[0].registers[PartitionConfiguration.key(scene.partition)]?.accepted?.cell)
         else { return "no backup succeeds" }
-        let configuration = PartitionConfiguration(
-            in: scene.cluster.stores[0].registers[PartitionConfiguration.key(scene.partition)]?.accepted?.cell)
-        guard !votes.cells.isEmpty, votes.batches(for: scene.partition, configuration).missingBatches(after: 1).isEmpty
+        plans.applyHorizon(of: configuration, to: scene.partition)
+        guard plans.votedCells(under: []).nextKey(before: nil) == key,
+            plans.batches(for: scene.partition).missingBatches(after: 1).isEmpty
         else {
             return "a backup loses a cell, or repeats a deleted record"
         }
@@ -279,15 +276,38 @@ struct VoteDrill {
         return finish(scene, records: Int(keys.reduce(0) { $0 + (scene.number(of: $1) ?? 0) }))
     }
 
+    /// A decision without votes is finished and goes, while one with an open record stays.
+    private func orphanDecision() -> String? {
+        var limits = ClusterDrill.shortLimits
+        (limits.repair.repairIntervalMs, limits.transactions.fastVotersMax) = (200, 0)
+        let scene = TransactionCluster(seed: seed, limits: limits)
+        let orphan = VoteDecision.key(of: Ballot(time: HybridTime(milliseconds: scene.cluster.wallMs), node: NodeID(1)))
+        _ = scene.ask(
+            .writeRequest(
+                WriteRequest(
+                    key: orphan, consistency: .quorum, change: .put(value: [1, 0], ttlMs: nil, condition: .none))))
+        guard commitWithoutRecord(scene.increment([key], publishing: true), in: scene) else {
+            return "the transaction is not pending"
+        }
+        scene.cluster.run(forMs: limits.operationAgeMaxMs + 3_000)
+        let unfinished = scene.cluster.stores[0].registers.filter { key, state in
+            VoteDecision(state.accepted?.cell) != nil && SystemKeys(key) == .decision
+                && state.accepted?.cell.expiryMs == nil
+        }
+        guard unfinished.count == 1, unfinished[orphan] == nil else {
+            return "\(unfinished.count) decisions are unfinished"
+        }
+        return finish(scene, records: 2)
+    }
+
     /// The time of a call shows its syncs in sequence, when those take far longer than messages.
     private func countSyncs() -> String? {
         let scene = TransactionCluster(seed: seed)
         scene.cluster.syncMs = 40...40
         scene.cluster.weather.delayMs = 1...1
-        func syncs(_ request: Transact, restMs: UInt64 = 0) -> UInt64 {
+        func syncs(_ request: Transact) -> UInt64 {
             var times: [UInt64] = []
             for _ in 0..<25 {
-                scene.cluster.run(forMs: restMs)
                 let startMs = scene.cluster.nowMs
                 times.append(scene.ask(.transact(request))?.transacted == nil ? .max : scene.cluster.nowMs - startMs)
             }
@@ -296,21 +316,22 @@ struct VoteDrill {
         let healthy = [syncs(scene.increment([key])), syncs(scene.increment([key], publishing: true))]
         scene.cluster.crash(2)
         scene.cluster.announce(2, .dead)
-        // The hints and the finished decision take syncs of their own, which a call that follows at once would wait for.
-        let found = healthy + [syncs(scene.increment([key]), restMs: 730)]
+        let found = healthy + [syncs(scene.increment([key]))]
         return found == [1, 2, 2]
             ? nil : "an increment, one with a record, and one with a node down take \(found) syncs"
     }
 }
 
-extension CutVotes {
+extension CommittedPlans {
     /// Reads the votes and the decisions of a cut.
     init(reading cut: Cut, by exchange: (Cut.Round) -> Cut.Round) throws(CutError) {
-        self.init(cut)
-        while let requests { try receive(exchange(requests)) }
-        var scan = CutScan(cut, prefix: SystemKeys.decision.prefix)
+        var pages = CutVotes(cut)
+        while let requests = pages.requests { try pages.receive(exchange(requests)) }
+        var (votes, scan) = (pages.found, CutScan(cut, prefix: SystemKeys.decision.prefix))
         while let requests = scan.requests {
-            for (key, cell) in try scan.receive(exchange(requests)) { add(decision: cell, at: key) }
+            for (key, cell) in try scan.receive(exchange(requests)) { votes.add(decision: cell, at: key) }
         }
+        self.init()
+        add(votes.committed(in: cut.ring))
     }
 }

@@ -72,12 +72,6 @@ package enum Message: Hashable, Sendable {
     indirect case transact(Transact)
     /// The outcome of a transaction.
     indirect case transacted(Transacted)
-    /// Asks a key's first living replica to put an intent on the key, once no other one is there.
-    indirect case hold(HoldKey)
-    /// A quorum has the intent.
-    indirect case held(KeyHeld)
-    /// Removes an attempt's intent from a key.
-    indirect case release(ReleaseKey)
     /// Appends a committed transaction's batch unless the log has it already.
     indirect case publishTagged(PublishTagged)
     /// Asks a replica to store a plan as its vote, which locks its keys there.
@@ -97,6 +91,10 @@ package enum Message: Hashable, Sendable {
     indirect case votesRequest(VotesRequest)
     /// A page of a replica's votes.
     indirect case votesPage(VotesPage)
+    /// Asks which transactions are overdue at a node.
+    case waitsRequest
+    /// What waits for transactions at a node.
+    indirect case waits(TransactionWaits)
     /// Creates a topic unless it exists.
     indirect case createTopic(CreateTopic)
     /// Describes topics.
@@ -320,9 +318,6 @@ package enum Message: Hashable, Sendable {
         case .keySetRequest: .keySetRequest
         case .transact: .transact
         case .transacted: .transacted
-        case .hold: .hold
-        case .held: .held
-        case .release: .release
         case .publishTagged: .publishTagged
         case .voteRequest: .voteRequest
         case .voteAnswer: .voteAnswer
@@ -332,6 +327,8 @@ package enum Message: Hashable, Sendable {
         case .horizon: .horizon
         case .votesRequest: .votesRequest
         case .votesPage: .votesPage
+        case .waitsRequest: .waitsRequest
+        case .waits: .waits
         case .createTopic: .createTopic
         case .describeTopics: .describeTopics
         case .topics: .topics
@@ -461,9 +458,6 @@ package enum Message: Hashable, Sendable {
         case .keySetRequest(let body): body.encode(into: &writer)
         case .transact(let body): body.encode(into: &writer)
         case .transacted(let body): body.encode(into: &writer)
-        case .hold(let body): body.encode(into: &writer)
-        case .held(let body): body.encode(into: &writer)
-        case .release(let body): body.encode(into: &writer)
         case .publishTagged(let body): body.encode(into: &writer)
         case .voteRequest(let body): body.encode(into: &writer)
         case .voteAnswer(let body): body.encode(into: &writer)
@@ -473,6 +467,8 @@ package enum Message: Hashable, Sendable {
         case .horizon(let body): body.encode(into: &writer)
         case .votesRequest(let body): body.encode(into: &writer)
         case .votesPage(let body): body.encode(into: &writer)
+        case .waitsRequest: break
+        case .waits(let body): body.encode(into: &writer)
         case .createTopic(let body): body.encode(into: &writer)
         case .describeTopics(let body): body.encode(into: &writer)
         case .topics(let body): body.encode(into: &writer)
@@ -602,9 +598,6 @@ package enum Message: Hashable, Sendable {
         case .keySetRequest: self = .keySetRequest(try KeySetRequest(from: &reader))
         case .transact: self = .transact(try Transact(from: &reader))
         case .transacted: self = .transacted(try Transacted(from: &reader))
-        case .hold: self = .hold(try HoldKey(from: &reader))
-        case .held: self = .held(try KeyHeld(from: &reader))
-        case .release: self = .release(try ReleaseKey(from: &reader))
         case .publishTagged: self = .publishTagged(try PublishTagged(from: &reader))
         case .voteRequest: self = .voteRequest(try VoteRequest(from: &reader))
         case .voteAnswer: self = .voteAnswer(try VoteAnswer(from: &reader))
@@ -614,6 +607,8 @@ package enum Message: Hashable, Sendable {
         case .horizon: self = .horizon(try Horizon(from: &reader))
         case .votesRequest: self = .votesRequest(try VotesRequest(from: &reader))
         case .votesPage: self = .votesPage(try VotesPage(from: &reader))
+        case .waitsRequest: self = .waitsRequest
+        case .waits: self = .waits(try TransactionWaits(from: &reader))
         case .createTopic: self = .createTopic(try CreateTopic(from: &reader))
         case .describeTopics: self = .describeTopics(try DescribeTopics(from: &reader))
         case .topics: self = .topics(try Topics(from: &reader))

@@ -405,86 +405,11 @@ extension Transacted {
     }
 }
 
-/// Asks a key's first living replica to put an intent on the key, once no other one is there. `contended` means
-/// that nothing was proposed.
-package struct HoldKey: Hashable, Sendable {
-    package var key: Key
-    package var intent: Intent
-
-    package init(key: Key, intent: Intent) {
-        self.key = key
-        self.intent = intent
-    }
-
-    func encode(into writer: inout ByteWriter) {
-        writer.key(key)
-        intent.encode(into: &writer)
-    }
-
-    init(from reader: inout ByteReader) throws(WireError) {
-        key = try reader.key("key")
-        intent = try Intent(from: &reader)
-    }
-}
-
-/// A quorum has the intent.
-package struct KeyHeld: Hashable, Sendable {
-    package var accepted: AcceptedCell
-    /// The time by which the cell's expiry is judged.
-    package var stampMs: UInt64
-
-    package init(accepted: AcceptedCell, stampMs: UInt64) {
-        self.accepted = accepted
-        self.stampMs = stampMs
-    }
-
-    func encode(into writer: inout ByteWriter) {
-        writer.accepted(accepted)
-        writer.integer(stampMs)
-    }
-
-    init(from reader: inout ByteReader) throws(WireError) {
-        accepted = try reader.accepted()
-        stampMs = try reader.integer("stamp ms")
-    }
-}
-
-/// Removes an attempt's intent from a key. Sent one-way with attempt zero, it asks a coordinator for a release
-/// that it has kept back.
-package struct ReleaseKey: Hashable, Sendable {
-    package var key: Key
-    package var attempt: Ballot
-    /// Replaces a cell that has the intent, and this one's base as its version.
-    package var planned: Cell?
-
-    package init(key: Key, attempt: Ballot, planned: Cell?) {
-        self.key = key
-        self.attempt = attempt
-        self.planned = planned
-    }
-
-    /// Appends the fields in the protocol's encoding.
-    package func encode(into writer: inout ByteWriter) {
-        writer.key(key)
-        writer.ballot(attempt)
-        writer.optional(planned) { $0.cell($1) }
-    }
-
-    /// Reads the fields, and throws for one that is out of bounds.
-    package init(from reader: inout ByteReader) throws(WireError) {
-        key = try reader.key("key")
-        attempt = try reader.ballot("attempt")
-        planned = try reader.optional("planned") { reader throws(WireError) in
-            try reader.cell()
-        }
-    }
-}
-
 /// Appends a committed transaction's batch unless the log has it already.
 package struct PublishTagged: Hashable, Sendable {
     package var partition: PartitionID
-    /// Where the search begins: a high watermark from before the commit, or 2⁶⁴ − 1 for the append time that the
-    /// batch states.
+    /// Where the search begins: 2⁶⁴ − 1 for the append time that the batch states, or the high watermark in a plan
+    /// of 0.8.0.
     package var from: Offset
     /// Its producer is 0, and its sequence the transaction's random tag.
     package var batch: RecordBatch

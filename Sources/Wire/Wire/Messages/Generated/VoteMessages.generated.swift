@@ -309,3 +309,73 @@ package struct VotesPage: Hashable, Sendable {
         floor = HybridTime(try reader.integer("floor"))
     }
 }
+
+/// What waits for transactions at a node.
+package struct TransactionWaits: Hashable, Sendable {
+    /// The oldest first.
+    package var votes: [Vote]
+    /// Why the node could not finish the transactions of an earlier release; empty once it has.
+    package var migrationObstacle: String
+
+    package init(votes: [Vote], migrationObstacle: String) {
+        self.votes = votes
+        self.migrationObstacle = migrationObstacle
+    }
+
+    func encode(into writer: inout ByteWriter) {
+        writer.list(votes) { $1.encode(into: &$0) }
+        writer.text(migrationObstacle)
+    }
+
+    init(from reader: inout ByteReader) throws(WireError) {
+        votes = try reader.list("votes", max: 64, minBytes: 21) { reader throws(WireError) in
+            try TransactionWaits.Vote(from: &reader)
+        }
+        migrationObstacle = try reader.text("migration obstacle", max: 255)
+    }
+}
+
+extension TransactionWaits {
+    /// A vote that has stayed for over a second.
+    package struct Vote: Hashable, Sendable {
+        package var ageMs: UInt64
+        /// False while the node does not know the verdict.
+        package var isCommitted: Bool
+        /// Those that it locks at this node.
+        package var keys: [Key]
+        /// Those that may lack its records.
+        package var partitions: [PartitionID]
+        /// The unavailable nodes among its voters and the replicas of its decision.
+        package var missing: [NodeID]
+
+        package init(ageMs: UInt64, isCommitted: Bool, keys: [Key], partitions: [PartitionID], missing: [NodeID]) {
+            self.ageMs = ageMs
+            self.isCommitted = isCommitted
+            self.keys = keys
+            self.partitions = partitions
+            self.missing = missing
+        }
+
+        func encode(into writer: inout ByteWriter) {
+            writer.integer(ageMs)
+            writer.bool(isCommitted)
+            writer.list(keys) { $0.key($1) }
+            writer.list(partitions) { $1.encode(into: &$0) }
+            writer.list(missing) { $0.integer($1.rawValue) }
+        }
+
+        init(from reader: inout ByteReader) throws(WireError) {
+            ageMs = try reader.integer("age ms")
+            isCommitted = try reader.bool("is committed")
+            keys = try reader.list("keys", max: 512, minBytes: 3) { reader throws(WireError) in
+                try reader.key("keys")
+            }
+            partitions = try reader.list("partitions", max: 32, minBytes: 12) { reader throws(WireError) in
+                try PartitionID(from: &reader)
+            }
+            missing = try reader.list("missing", max: 128, minBytes: 8) { reader throws(WireError) in
+                NodeID(try reader.integer("missing"))
+            }
+        }
+    }
+}
