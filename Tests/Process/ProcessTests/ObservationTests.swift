@@ -68,7 +68,7 @@ extension ProcessTests {
 
             // Places, and what was done there.
             let parts = [
-                "gateway-1", "node-1", "node-2", "node-3", "dispatcher", "POST /deliveries", "disk", "accept →",
+                "gateway-1", "node-1", "node-2", "node-3", "dispatcher", "POST /deliveries", "disk", "voteRequest →",
                 "append →", "assign",
             ]
             try await eventually("every part of the trace is there", [up]) {
