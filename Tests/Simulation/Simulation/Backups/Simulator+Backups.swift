@@ -64,7 +64,9 @@ extension Simulator {
         if silenced == nil, backups.dice.chance(0.3) { cluster.run(forMs: backups.dice.pick(1...400)) }
 
         var plans = try CommittedPlans(reading: cut) { read($0, in: cut) }
-        if plans.votedCells(under: []).nextKey(before: nil) != nil { statistics.add(.outcomes, "keys finished by backups") }
+        if plans.votedCells(under: []).nextKey(before: nil) != nil {
+            statistics.add(.outcomes, "keys finished by backups")
+        }
         for (key, cell) in try cells(under: [], in: cut, plans: plans) where cell.content != .tombstone {
             backup.keys.insert(key)
         }
