@@ -18,7 +18,7 @@ struct TransactionRoutes {
         [
             Route(.post, "/txn", .client, Operation.transact.quick.checkedByHandler, touches: .eachEntry, transact),
             Route(
-                .post, "/txn/batch", .client, Operation.transactMany.quick.checkedByHandler, touches: .eachEntry,
+                .post, "/txn/batch", .client, Operation.transactMany.quick, touches: .eachEntry,
                 transactMany),
         ]
     }

@@ -136,7 +136,7 @@ struct SchemaValidationTests {
         let ownReaders =
             ["/kv", "/key"].flatMap {
                 ["PUT \($0)/{key...}", "POST \($0)/cas", "POST \($0)/batch/read", "POST \($0)/batch/write"]
-            } + ["POST /topics/{topic}/records", "POST /readings", "POST /txn", "POST /txn/batch"]
+            } + ["POST /topics/{topic}/records", "POST /readings", "POST /txn"]
         let reviewing = [
             "PUT /topics/{topic}", "POST /deliveries", "PUT /admin/thresholds", "PUT /drones/{id}",
             "PATCH /drones/{id}",
